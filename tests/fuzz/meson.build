@@ -16,6 +16,7 @@ fuzz_targets = {
     'frame': [wire_dep],
     'ip_stack': [net_dep],
     'link_messages': [secure_dep],
+    'link_notice': [layout_dep],
     'log_open': [layout_dep],
     'loss_report': [layout_dep],
     'member_auth': [cluster_dep],

@@ -22,7 +22,15 @@ struct BankReplica final : sim::SimProcess::Life, Application {
         core.add("bank", version, *this);
         replica().states().compare_by_time({});  // Its hash is too slow for that.
     }
-    int poll(Instant now) override { return now < busy_until ? 0 : core.poll(now); }
+    int poll(Instant now) override {
+        if (now < busy_until) {
+            return 0;
+        }
+        const std::uint64_t before = core.index();
+        const int work = core.poll(now);
+        busy_until = core.index() != before && !core.is_live() ? now + replay_rest : busy_until;
+        return work;
+    }
     [[nodiscard]] std::string end() const override { return core.error() ? core.error()->message : ""; }
     [[nodiscard]] sequencer::Replica& replica() const { return *core.services().host.replicas().front(); }
 
@@ -40,6 +48,7 @@ struct BankReplica final : sim::SimProcess::Life, Application {
 
     std::uint64_t balance = 99;
     Instant busy_until;
+    Duration replay_rest{};  ///< after each turn in which it catches up
     Follower::Core core;
 };
 
@@ -110,12 +119,29 @@ class BankScene : public SequencerStage {
         REQUIRE(run_until([&] { return bank(wrong).replica().divergence().has_value(); }, seconds(1)));
         run_for(milliseconds(50));
     }
-    /// Gives the leader a command about the bank.
-    void give(sequencer::ControlCommand command) {
-        command.name = "bank";
+    /// Makes the log so long that a slow replay takes seconds.
+    void fill_log() {
+        for (int i = 0; i < 600; ++i) {
+            REQUIRE(ask() == 99);
+        }
+        run_for(milliseconds(50));
+    }
+    /// Waits until the replica's next process has begun a slow replay.
+    void replay_slowly(const Started& started) {
+        REQUIRE(run_until([&] { return started.process.life() != nullptr; }, seconds(20)));
+        bank(started).replay_rest = milliseconds(100);
+        REQUIRE(run_until([&] { return bank(started).core.index() > 0; }, seconds(5)));
+    }
+    void launch_heir() {
+        (void)launch({.replica = "new", .awaits_switch = true}, 2);
+        run_for(seconds(1));
+    }
+    /// Gives the leader a command, which is about the bank unless it has a name.
+    void give(sequencer::ControlCommand command, Duration timeout = seconds(10)) {
+        command.name = command.name.empty() ? "bank" : command.name;
         outcome_.reset();
         const_cast<cluster::Layer&>(*member(leader()).layer())
-            .execute(sequencer::encode_command(command, 0, seconds(10)), leader(), clock_of(leader()),
+            .execute(sequencer::encode_command(command, 0, timeout), leader(), clock_of(leader()),
                 [this, command](const cluster::CommandOutcome& outcome) {
                     outcome_ = sequencer::decode_outcome(command, outcome.refusal);
                 });
@@ -124,19 +150,20 @@ class BankScene : public SequencerStage {
         REQUIRE(run_until([this] { return outcome_.has_value(); }, seconds(12)));
         return outcome_.value_or(sequencer::ControlOutcome{});
     }
-    /// Returns the leader's refusal.
-    std::string execute(const sequencer::ControlCommand& command) {
-        give(command);
-        return await_outcome().refusal;
+    sequencer::ControlOutcome outcome_of(
+        const sequencer::ControlCommand& command, Duration timeout = seconds(10)) {
+        give(command, timeout);
+        return await_outcome();
     }
+    /// Returns the leader's refusal.
+    std::string execute(const sequencer::ControlCommand& command) { return outcome_of(command).refusal; }
     std::string explain_continuing() {
         give({.verb = ControlVerb::kContinue, .wants_explanation = true});
         return await_outcome().explanation;
     }
     /// The slow replicas stand still from the hand-over's beginning on.
     std::string hand_over(std::initializer_list<Started> slow) {
-        (void)launch({.replica = "new", .awaits_switch = true}, 2);
-        run_for(seconds(1));
+        launch_heir();
         give({.verb = ControlVerb::kSwitch, .version = 2});
         REQUIRE(run_until([this] { return shows(health::Kind::kHandingOver); }, seconds(3)));
         for (const Started& each : slow) {
@@ -144,11 +171,16 @@ class BankScene : public SequencerStage {
         }
         return await_outcome().refusal;
     }
-    [[nodiscard]] bool shows(health::Kind kind) {
+    [[nodiscard]] bool shows(health::Kind kind) { return !words_of(kind).empty(); }
+    /// Returns what the leader says of such a trouble. Its own words replace those that are derived.
+    [[nodiscard]] std::string words_of(health::Kind kind) {
         const cluster::Layer& layer = *member(leader()).layer();
-        return std::ranges::count(layer.derived_troubles(clock_of(leader())), kind, &health::Trouble::kind) >
-                   0 ||
-               std::ranges::count(layer.troubles(), kind, &health::Trouble::kind) > 0;
+        for (const health::Troubles& all : {layer.troubles(), layer.derived_troubles(clock_of(leader()))}) {
+            if (const auto found = std::ranges::find(all, kind, &health::Trouble::kind); found != all.end()) {
+                return words_for(*found).text;
+            }
+        }
+        return "";
     }
 
   private:
@@ -192,8 +224,7 @@ TEST_CASE_FIXTURE(BankScene, "wrong state: a hand-over waits for a majority that
     const Started a = live({.replica = "a"});
     const Started c = live({.replica = "c"});
     bank(live({.replica = "b"})).balance = 30;
-    (void)launch({.replica = "new", .awaits_switch = true}, 2);
-    run_for(seconds(1));
+    launch_heir();
     Duration length = seconds(4);
     SUBCASE("for a moment") {}
     SUBCASE("for over half of the command's time") {
@@ -205,6 +236,127 @@ TEST_CASE_FIXTURE(BankScene, "wrong state: a hand-over waits for a majority that
               std::string::npos);
     }
     CHECK(execute({.verb = ControlVerb::kSwitch, .version = 2}) == "");
+    CHECK(ask() == 99);
+}
+
+TEST_CASE_FIXTURE(BankScene, "wrong state: a dry run is refused like its switch while voters are silent") {
+    const Started a = live({.replica = "a"});
+    const Started c = live({.replica = "c"});
+    (void)live({.replica = "b"});
+    launch_heir();
+    bank(a).busy_until = bank(c).busy_until = clock_of(kClients) + seconds(9);
+    run_for(seconds(3));
+    for (const ControlVerb verb : {ControlVerb::kPlanSwitch, ControlVerb::kSwitch}) {
+        const std::string refusal = outcome_of({.verb = verb, .version = 2}, seconds(2)).refusal;
+        CHECK_MESSAGE(refusal.find("without 'a' and 'c'") != std::string::npos, refusal);
+    }
+}
+
+TEST_CASE_FIXTURE(BankScene, "wrong state: a standby does not hand over while the only writer catches up") {
+    const Started a = live({.replica = "a"});
+    const Started s = live({.replica = "s", .writes = false});
+    fill_log();
+    bank(s).balance = 30;
+    launch_heir();
+    a.process.die({});
+    replay_slowly(a);
+    bool moves = true;
+    SUBCASE("the writer moves") {}
+    SUBCASE("the writer stands still") {
+        moves = false;
+        run_for(seconds(1));
+        bank(a).busy_until = clock_of(kClients) + seconds(5);
+        run_for(milliseconds(100));
+    }
+    for (const ControlVerb verb : {ControlVerb::kPlanSwitch, ControlVerb::kSwitch}) {
+        const sequencer::ControlOutcome outcome = outcome_of({.verb = verb, .version = 2}, seconds(2));
+        INFO(outcome.refusal, outcome.awaited);
+        REQUIRE_FALSE(bank(a).core.is_live());
+        CHECK(outcome.awaited.starts_with("the writer 'a' has reached index") == moves);
+        CHECK(outcome.refusal.starts_with("the hand-over needs the state of the writer 'a'") == !moves);
+    }
+    REQUIRE(run_until([&] { return bank(a).core.is_live(); }, seconds(10)));
+    CHECK(execute({.verb = ControlVerb::kSwitch, .version = 2}).find("no state has a majority") !=
+          std::string::npos);
+    CHECK(ask() == 99);
+}
+
+TEST_CASE_FIXTURE(BankScene, "wrong state: a writer that restarts during the hand-over votes") {
+    const Started a = live({.replica = "a"});
+    const Started s = live({.replica = "s", .writes = false});
+    fill_log();
+    bank(s).balance = 30;
+    launch_heir();
+    give({.verb = ControlVerb::kSwitch, .version = 2});
+    REQUIRE(run_until([this] { return shows(health::Kind::kHandingOver); }, seconds(3)));
+    a.process.die({});
+    replay_slowly(a);
+    const std::string refusal = await_outcome().refusal;
+    CHECK_MESSAGE(refusal.find("'s' against 'a'") != std::string::npos, refusal);
+    await_live(a);
+    CHECK(ask() == 99);
+}
+
+TEST_CASE_FIXTURE(BankScene, "wrong state: a standby hands over without a writer, and a late one checks it") {
+    const Started a = live({.replica = "a"});
+    const Started s = live({.replica = "s", .writes = false});
+    REQUIRE(ask() == 99);
+    launch_heir();
+    bool is_wrong = false;
+    SUBCASE("the standby is right") {}
+    SUBCASE("the standby is wrong") {
+        is_wrong = true;
+        bank(s).balance = 30;
+    }
+    const auto warns = [this] {
+        return outcome_of({.verb = ControlVerb::kPlanChecks, .version = 2})
+                   .unchecked.find("no writer is live") != std::string::npos;
+    };
+    CHECK_FALSE(warns());
+    bank(a).busy_until = clock_of(kClients) + seconds(25);
+    run_for(seconds(17));
+    CHECK(warns());
+    REQUIRE(outcome_of({.verb = ControlVerb::kSwitch, .version = 2}) == sequencer::ControlOutcome{});
+    REQUIRE(clock_of(kClients) < bank(a).busy_until);
+    CHECK(ask() == (is_wrong ? 30 : 99));
+
+    // The writer of the former version ends when it has read the switch.
+    REQUIRE(run_until([&] { return !a.process.take_end().empty(); }, seconds(15)));
+    a.process.die(seconds(3600));
+    run_for(seconds(2));
+    REQUIRE(shows(health::Kind::kHandOverDoubted) == is_wrong);
+    if (is_wrong) {
+        CHECK(words_of(health::Kind::kHandOverDoubted).find("its writer 'a'") != std::string::npos);
+        CHECK(execute({ControlVerb::kContinue}) == "");
+        run_for(seconds(2));
+        CHECK_FALSE(shows(health::Kind::kHandOverDoubted));
+    }
+}
+
+TEST_CASE_FIXTURE(BankScene, "bank: nobody is advised to halt it while its only replica catches up") {
+    const Started a = live({.replica = "a"});
+    fill_log();
+    a.process.die(seconds(3600));
+    REQUIRE(run_until([this] { return shows(health::Kind::kAway); }, seconds(20)));
+    CHECK(words_of(health::Kind::kAway).find("halt") != std::string::npos);
+    replay_slowly(launch({.replica = "s", .writes = false}));
+    run_for(seconds(2));
+    const std::string words = words_of(health::Kind::kAway);
+    CHECK_MESSAGE(words.find("wait until its replica 's' has caught up") != std::string::npos, words);
+    CHECK_MESSAGE(words.find("halt") == std::string::npos, words);
+}
+
+TEST_CASE_FIXTURE(BankScene, "bank: a limit on a name that has not opened is explained, and holds later") {
+    (void)live({.replica = "a"});
+    const auto limit = [this](const std::string& name, std::int64_t rate) {
+        return outcome_of({.verb = ControlVerb::kLimit, .name = name, .rate = rate});
+    };
+    CHECK(limit("customer", sequencer::kNoLimit).refusal.starts_with("no gateway or tenant has opened"));
+    CHECK(limit("customer.", 0).refusal.starts_with("no gateway or tenant has opened"));
+    CHECK(limit("bank", 0).refusal.starts_with("no gateway or tenant has opened"));
+    CHECK(limit("customer", 0).explanation.starts_with("the limit is stored, but so far no gateway"));
+    CHECK(ask() == 0);
+    CHECK(limit("customer", sequencer::kNoLimit) == sequencer::ControlOutcome{});
     CHECK(ask() == 99);
 }
 

@@ -4,8 +4,8 @@ unit_groups += {
             'backup_health_test.cc', 'backup_refusals_test.cc', 'catchup_holds_test.cc',
             'client_sessions_test.cc', 'health_facts_test.cc', 'learner_pace_test.cc', 'member_addresses_test.cc', 'quorum_clock_test.cc',
             'slice_schedule_test.cc', 'standings_test.cc', 'state_hashes_test.cc', 'time_counts_test.cc',
-            'zone_move_test.cc', 'zone_watch_test.cc'),
-        'deps': [cluster_member_dep, metrics_dep, agent_dep, memory_map_dep, heap_memory_map_dep, packet_loop_dep],
+            'peer_histories_test.cc', 'zone_move_test.cc', 'zone_takeover_test.cc', 'zone_watch_test.cc'),
+        'deps': [cluster_member_dep, operator_client_dep, metrics_dep, agent_dep, memory_map_dep, heap_memory_map_dep, packet_loop_dep],
     },
     'cluster_member whole': {
         'files': files('address_book_test.cc', 'failover_test.cc', 'flushes_test.cc', 'follower_commit_test.cc', 'memory_restart_test.cc',

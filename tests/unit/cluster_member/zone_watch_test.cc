@@ -130,6 +130,22 @@ TEST_CASE_FIXTURE(TwoZones, "zones: one that answers is not ready with other log
     CHECK(watch.judge(view).at(1).lack == ZoneLack::kLog);
 }
 
+TEST_CASE_FIXTURE(TwoZones, "zones: one is not ready while all its replicas of an application stay behind") {
+    view.replicas.back().is_behind = true;
+    run(seconds(6), 1);
+    CHECK(standby().lack == ZoneLack::kSlowReplica);
+    health::Troubles troubles = troubles_of(standby());
+    REQUIRE(troubles.size() == 1);
+    CHECK(words_for(troubles[0]).text.find("its replica of 'bank' stays behind: see what slows") !=
+          std::string::npos);
+    troubles.push_back({health::Kind::kReplicaBehind, "bank"});
+    CHECK(health::verdict_of(troubles).others.empty());
+
+    view.replicas.push_back({"bank", "e", 4, true});
+    run(kStep, 1);
+    CHECK(standby().lack == ZoneLack::kNone);
+}
+
 TEST_CASE_FIXTURE(TwoZones, "zones: a replica that has ended stays listed until another runs there") {
     view.replicas.pop_back();
     run(seconds(1), 1);

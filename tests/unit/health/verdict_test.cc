@@ -166,4 +166,12 @@ TEST_CASE("verdict: a remedy goes the reader's way to the cluster, if its verb c
           Commands{"fulmar backup retire b"});
 }
 
+TEST_CASE("verdict: a halt is not advised while a replica of the application recovers") {
+    Trouble away{Kind::kAway, "bank"};
+    CHECK(words_for(away).text.find("sequencer halt bank") != std::string::npos);
+    const Words words = words_for(away.with("recovering", "a"));
+    CHECK(words.text.ends_with("has no live replica: wait until its replica 'a' has caught up"));
+    CHECK(words.commands.empty());
+}
+
 }  // namespace fulmar::health::test

@@ -285,8 +285,40 @@ TEST_CASE("a restore warns of a snapshot that may have been withdrawn in a later
         REQUIRE(warnings.size() == (cause == DropCause::kWithdrawn ? 1 : 0));
         CHECK((warnings.empty() || warnings[0].ends_with("--skip " + dropped.file.name)));
         damage(made.disk, after_gap);
-        CHECK(plan_of(made, request)->warnings.size() == 1);
+        const std::vector<std::string> unknown = plan_of(made, request)->warnings;
+        REQUIRE(unknown.size() == 2);
+        CHECK(unknown[0].starts_with("a snapshot that is used here may have been withdrawn"));
+        CHECK(unknown[1].starts_with("limits on gateways"));
     }
+}
+
+TEST_CASE("a restore names the limits that it drops") {
+    Busy made;
+    const auto limit = [&made](std::string_view name, std::string_view application, std::int64_t rate) {
+        made.append_entry(sequencer::limited_entry(made.stamp(), name, application, rate));
+    };
+    limit("kept", "", 5);
+    limit("lowered", "", 9);
+    const RestoreRequest request{.to = number(made.order.index())};
+    limit("lowered", "", 1);
+    limit("removed", "", 3);
+    (void)made.end_piece();
+    SUBCASE("the log has them all") {}
+    SUBCASE("a member's snapshot has some") {
+        (void)made.member_snapshot();
+    }
+    limit("removed", "", sequencer::kNoLimit);
+    limit("tenant", "bank", 0);
+    const std::string last = made.end_piece();
+
+    const std::vector<std::string> warnings = plan_of(made, request)->warnings;
+    REQUIRE(warnings.size() == 2);
+    CHECK_MESSAGE(warnings[0].ends_with("sequencer limit lowered --rate 1`"), warnings[0]);
+    CHECK_MESSAGE(warnings[1].ends_with("sequencer limit tenant --rate 0 --to bank`"), warnings[1]);
+    CHECK(plan_of(made, {.to = kEnd})->warnings.empty());
+
+    damage(made.disk, last);
+    CHECK(plan_of(made, request)->warnings.at(0).find("cannot be listed") != std::string::npos);
 }
 
 TEST_CASE("an entry without an index belongs to the index after it") {

@@ -1,6 +1,8 @@
 /// The parts of a follower, with a folder in memory and members that never answer.
 #pragma once
 
+#include <functional>
+
 #include "scripted_sequencer.h"
 #include "sequencer/client/replica/snapshot_taker.h"
 #include "tests/sim/snapshot_shelf.h"
@@ -11,12 +13,14 @@ namespace fulmar::sequencer::test {
 struct FollowerScene {
     struct Echo final : Application {
         bool fails_snapshots = false;
+        std::function<void()> on_snapshot = [] {};
 
         void on_message(const Sequenced& message, Turn& turn) override { turn.publish(message.bytes); }
         bool take_snapshot(SnapshotWriter& writer, std::size_t) override {
             if (fails_snapshots) {
                 throw std::runtime_error("no room");
             }
+            on_snapshot();
             writer.write(raw("state"));
             return true;
         }

@@ -134,12 +134,51 @@ TEST_CASE("hand-over vote: a silent voter is awaited as long again as the first 
     HandOverVote vote = at.begin();
     at.facts.running.clear();
     const Instant first = Instant{} + seconds(20);
-    vote.drop_absent(at.facts, at.heard, first);
+    vote.review(at.facts, at.heard, first);
     vote.take(at.voting(0, 30), first);
-    vote.drop_absent(at.facts, at.heard, first + seconds(19));
+    vote.review(at.facts, at.heard, first + seconds(19));
     CHECK_FALSE(vote.admits(30));
-    vote.drop_absent(at.facts, at.heard, first + seconds(20));
+    vote.review(at.facts, at.heard, first + seconds(20));
     CHECK(vote.admits(30));
+}
+
+TEST_CASE("hand-over vote: a writer that catches up joins the voters if they are all standbys") {
+    Voting at("sw");
+    at.said[1].role = ReplicaRole::kWriter;
+    at.said[1].is_live = false;
+    bool joins = false;
+    SUBCASE("it is sound") {
+        joins = true;
+    }
+    SUBCASE("it has diverged") {
+        at.said[1].diverged_at = 3;
+    }
+    SUBCASE("another writer votes") {
+        at.said[0].role = ReplicaRole::kWriter;
+    }
+    HandOverVote vote = at.begin();
+    vote.take(at.voting(0, 30), {});
+    vote.review(at.facts, at.heard, {});
+    CHECK(vote.admits(30) == !joins);
+    CHECK(vote.awaited() == (joins ? "'w'" : ""));
+    vote.take(at.voting(1, 99), {});
+    CHECK(vote.is_tied() == joins);
+}
+
+TEST_CASE("hand-over vote: a state is confirmed by a writer together with another replica") {
+    Voting at("wab");
+    at.said[0].role = ReplicaRole::kWriter;
+    const auto is_confirmed = [&at](std::initializer_list<std::uint64_t> hashes) {
+        HandOverVote vote = at.begin();
+        for (std::size_t replica = 0; const std::uint64_t hash : hashes) {
+            vote.take(at.voting(replica++, hash), {});
+        }
+        return vote.is_confirmed();
+    };
+    CHECK(is_confirmed({99, 99, 30}));
+    CHECK_FALSE(is_confirmed({99, 30, 30}));
+    at.facts.running.resize(1);
+    CHECK_FALSE(is_confirmed({99}));
 }
 
 }  // namespace fulmar::sequencer::test

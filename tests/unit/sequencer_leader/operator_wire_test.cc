@@ -113,6 +113,7 @@ TEST_CASE("operator wire: each meaning of an answer's field `refusal` keeps its 
         {kHalt, {.refusal = "no"}, "no"},
         {kHalt, {.refusal = "done: no"}, "done: no"},
         {kContinue, {.explanation = "it goes on"}, "done: it goes on"},
+        {kLimit, {.explanation = "it is stored"}, "done: it is stored"},
         {kPlanSwitch, {.way = SwitchWay::kAlreadyActive}, "already active"},
         {kPlanSwitch, {.way = SwitchWay::kInPlace}, "in place"},
         {kPlanSwitch, {.way = SwitchWay::kByHandOver}, "by hand-over"},
@@ -128,6 +129,19 @@ TEST_CASE("operator wire: each meaning of an answer's field `refusal` keeps its 
     const std::string of_older = "'earlier' is no index: `fulmar sequencer status` lists the snapshots";
     CHECK(decode_outcome({.verb = kDropSnapshot, .drops_earlier = true}, of_older).is_leader_older);
     CHECK_FALSE(decode_outcome({.verb = kDropSnapshot, .drops_earlier = true}, "no").is_leader_older);
+}
+
+TEST_CASE("operator wire: a writer's progress follows a refusal, which is all that an older tool sees") {
+    using enum ControlVerb;
+    const std::string words = encode_outcome({.refusal = "wait", .awaited = "'a (1)' is at 5"});
+    CHECK(words == "wait (so far, 'a (1)' is at 5)");
+    for (const ControlVerb verb : {kSwitch, kPlanSwitch}) {
+        CHECK(decode_outcome({verb}, words) == ControlOutcome{.awaited = "'a (1)' is at 5"});
+        for (const char* other : {"no (really)", "no (so far, none) at all"}) {
+            CHECK(decode_outcome({verb}, other) == ControlOutcome{.refusal = other});
+        }
+    }
+    CHECK(decode_outcome({kHalt}, words) == ControlOutcome{.refusal = words});
 }
 
 TEST_CASE("operator wire: each question keeps its verb and its field `memberId`") {

@@ -35,6 +35,32 @@ TEST_CASE("heartbeat: the replica's member follows everything that an older lead
     CHECK(std::ranges::equal(std::span(with).first(without.size()), without));
 }
 
+TEST_CASE("heartbeat: the words about quick starts follow everything that an older build reads") {
+    ReplicaHeartbeat told{.name = "engine", .build = {.is_told = true, .knows_repairs = true, .votes = true}};
+    SUBCASE("without a member") {}
+    SUBCASE("with a member") {
+        told.member = 2;
+    }
+    const Bytes without = encode_heartbeat(told);
+    told.restart = {seconds(12), milliseconds(30), QuickSnapshots::kResting};
+    const Bytes with = encode_heartbeat(told);
+    CHECK(decode_heartbeat(with) == told);
+    CHECK(std::ranges::equal(std::span(with).first(without.size()), without));
+
+    // The leader adds the two times up.
+    told.restart = {nanoseconds(INT64_MAX), nanoseconds(-1)};
+    CHECK(decode_heartbeat(encode_heartbeat(told)).value().restart ==
+          RestartReport{nanoseconds(INT64_MAX / 4)});
+
+    HeartbeatAnswer answer{.application = 1, .active = 1, .parking = ParkingInstructions{}, .level = 6};
+    const Bytes unasked = encode_heartbeat_answer(answer);
+    CHECK(decode_heartbeat_answer(unasked) == answer);
+    answer.asks_quick_snapshot = true;
+    const Bytes asked = encode_heartbeat_answer(answer);
+    CHECK(decode_heartbeat_answer(asked) == answer);
+    CHECK(std::ranges::equal(std::span(asked).first(unasked.size()), unasked));
+}
+
 TEST_CASE("heartbeat: the first replica fixes the first place for all") {
     RetentionScene at;
     at.grow(100);
