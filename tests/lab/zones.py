@@ -1,7 +1,8 @@
 #!/usr/bin/env python3
 """Two sealed zones of three hosts, with a round trip of 20 ms and 0.1 % loss each way, run the guide's page on a standby under
 load. Moves lose and double nothing, whoever is killed or wherever the line is cut. A takeover is killed at each step. The old
-zone's export then has every answered message that is lost, and that zone becomes the standby."""
+zone's export then has every answered message that is lost, and that zone becomes the standby. A second site measures how
+soon a takeover answers after a minute of load."""
 import os
 import sys
 import time
@@ -9,10 +10,11 @@ import time
 import lab
 from zones_load import Load
 from zones_moves import STEPS, VICTIMS, Moves
+from zones_quick_start import quick_start
 from zones_site import DELAY_MS, LOSS, PAGE, ZONES, TwoZones
 from zones_takeover import Takeover
 
-SCENES = ('kills', 'cuts', 'takeover')
+SCENES = ('kills', 'cuts', 'takeover', 'quick-start')
 MOVE = 'Move there and back'
 
 
@@ -49,9 +51,8 @@ def move_by_page(site, moves):
         moves.by_page(MOVE)
 
 
-def play(run):
-    scenes = run.options.only or SCENES
-    result = {'test': 'zones', 'pass': True, 'scenes': scenes, 'loss': LOSS}
+def follow_page(run, scenes):
+    result = {}
     with TwoZones(run.out) as site:
         site.callback(run.write, 'page.json', site.typed)
         result['round_trip_ms'] = deploy(run, site)
@@ -82,13 +83,23 @@ def play(run):
             assert not any(site.untyped.values()), f'these commands of {PAGE} have not run: {site.untyped}'
     return {**result, 'moves': len(moves.done), 'disturbed_moves': len(faults),
             'terms_if_undisturbed': [move['terms'] for move in moves.done if not move['fault']],
-            'move_seconds': lab.quantiles(move['seconds'] for move in moves.done), 'seconds': round(time.monotonic() - run.begin)}
+            'move_seconds': lab.quantiles(move['seconds'] for move in moves.done)}
+
+
+def play(run):
+    scenes = run.options.only or SCENES
+    result = {'test': 'zones', 'pass': True, 'scenes': scenes, 'loss': LOSS}
+    if set(scenes) - {'quick-start'}:
+        result.update(follow_page(run, scenes))
+    if 'quick-start' in scenes:
+        result['quick_start'] = quick_start(run)
+    return {**result, 'seconds': round(time.monotonic() - run.begin)}
 
 
 if __name__ == '__main__':
     arguments = lab.parser(__doc__, has_secure=False)
     arguments.add_argument('--rounds', type=int, default=20, help='moves in which a member or the tool is killed')
-    arguments.add_argument('--only', action='append', choices=SCENES, help='this scene, after the deploy and two plain moves')
+    arguments.add_argument('--only', action='append', choices=SCENES, help='this scene; all but the last follow two plain moves')
     arguments.parse_args()
     if os.geteuid() != 0:
         print('the lab zones needs root, because each machine has its own namespaces and users', file=sys.stderr)

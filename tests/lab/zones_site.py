@@ -8,6 +8,7 @@ import pathlib
 import re
 import shutil
 import ssl
+import subprocess
 import tempfile
 import types
 import urllib.request
@@ -28,6 +29,9 @@ ZONES = {'main': (0, 1, 2), 'standby': (3, 4, 5)}
 # Six members with these fit on a small machine. The stand-in for systemd gives them an election timeout of a second.
 LIGHT = 'log-term-length = "1m"\nsegment-length = "1m"\nheartbeat-interval = "35ms"\n'
 LOG = '/var/lib/fulmar/fulmar-node-prod/log'
+# A packet counts as the first kind that it matches. The rest is mostly flow control, and what the replicas read.
+TRAFFIC = {'log': 'udp dport { 20002, 20003 }', 'consensus': 'udp dport 20001', 'clients': 'udp dport { 20000, 20004 }',
+           'rest': ''}
 
 
 def other_than(zone):
@@ -191,9 +195,18 @@ class TwoZones(contextlib.ExitStack):
     def order(self):
         return json_lines(self.succeed('fulmar', 'sequencer', 'log', '--end', '--json'))
 
+    def nft(self, member, *words):
+        return subprocess.run(['ip', 'netns', 'exec', self.hosts[member].netns, 'nft', *words], capture_output=True, text=True,
+                              check=True).stdout
+
+    def begin_count(self, member):
+        rules = ' '.join(f'iifname eth0 {match} counter accept comment "{name}";' for name, match in TRAFFIC.items())
+        self.nft(member, f'table ip counted {{ chain arriving {{ type filter hook input priority 0; {rules} }}; }}')
+
     def bytes_received(self, member):
-        with inside(self.hosts[member]), open('/proc/thread-self/net/dev', encoding='ascii') as devices:
-            return next(int(line.split()[1]) for line in devices if 'eth0:' in line)
+        """Returns how much of each kind of TRAFFIC has come from other hosts since begin_count()."""
+        listed = self.nft(member, 'list table ip counted')
+        return {name: int(count) for count, name in re.findall(r'bytes (\d+) accept comment "(\w+)"', listed)}
 
     def metrics(self, member):
         host, keys = self.hosts[member], self.top / 'ops/ops.secure'

@@ -82,7 +82,8 @@ class Takeover:
         plan = json_lines(site.succeed(*COMMAND, '--dry-run', '--json'))[-1]
         kept, log_end = plan['kept'], plan['lost_behind']
         segments = {member: site.full_segments(member) for member in kept}
-        received = {member: site.bytes_received(member) for member in kept}
+        for member in kept:
+            site.begin_count(member)
         began = time.monotonic()
         for step in STEPS:
             self.interrupt(step)
@@ -91,11 +92,13 @@ class Takeover:
         assert site.attempt(*COMMAND, '--abort').returncode == 1, 'a finished takeover was undone'
         await_that(lambda: {each['id'] for each in site.status().get('members', []) if each['standing'] == 'voter'} ==
                    set(ZONES['standby']), 'the kept members vote', 30)
-        most = max(site.bytes_received(member) - received[member] for member in kept)
-        assert most < log_end / 2, f'a kept member has received {most} bytes, and the log has {log_end}'
+        received = {member: site.bytes_received(member) for member in kept}
+        # Each gets at least the new term, so the count sees the log's ports.
+        assert all(0 < each['log'] < log_end / 2 for each in received.values()), \
+            f'the log has {log_end} bytes, and the kept members have received {received}'
         for member, before in segments.items():
             assert before and before.items() <= site.full_segments(member).items(), f'member {member} has rewritten its log'
-        self.result['kept'] = {'members': kept, 'log_bytes': log_end, 'most_bytes_received': most}
+        self.result['kept'] = {'members': kept, 'log_bytes': log_end, 'bytes_received': received}
         assert f'after position {log_end}:' in printed, printed
         return plan['last_index'], log_end
 
