@@ -42,8 +42,15 @@ class Service:
             for key, text in re.findall(r'^(\w+)=(.*)$', section.replace('\\\n', ' '), re.M):
                 value = re.sub('%(.)', lambda found: specifiers[found[1]], text.strip())
                 self.values[key] = [*self.values.get(key, []), value] if value else []
-        self.user = pwd.getpwnam(self.last('User', 'root'))
-        self.group = grp.getgrnam(self.last('Group')).gr_gid if self.last('Group') else self.user.pw_gid
+
+    @property
+    def user(self):
+        """It need not exist before the service starts."""
+        return pwd.getpwnam(self.last('User', 'root'))
+
+    @property
+    def group(self):
+        return grp.getgrnam(self.last('Group')).gr_gid if self.last('Group') else self.user.pw_gid
 
     def last(self, key, default=''):
         return (self.values.get(key) or [default])[-1]

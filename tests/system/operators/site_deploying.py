@@ -147,6 +147,20 @@ class Deploying(SiteRig):
         self.assert_fails(self.try_deploy(), 'election-timeuot')
         self.assertEqual(self.machines[HOST].files(), {})
 
+    def test_settings_are_checked_against_the_log_with_the_units_variables(self):
+        self.make([HOST], are_real=True)
+        add_settings(self.site, 'segment-length = "1m"\nidle = "sleep"\n')
+        drop_in = self.machines[HOST].path(f'/etc/systemd/system/{MEMBER}.service.d/override.conf')
+        drop_in.parent.mkdir()
+        drop_in.write_text('[Service]\nEnvironment=FULMAR_NODE_LOG_TERM_LENGTH=1m\n')
+        self.deploy()
+        before = self.state()
+        add_settings(self.site, 'log-mtu = 1344\n')
+        self.assert_fails(self.try_deploy(), 'mtu of 1408')
+        self.assertEqual(self.state(), before)
+        replace_in(self.description, 'log-mtu = 1344', 'election-timeout = "900ms"')
+        self.deploy()
+
     def test_a_moved_gateway_leaves_its_former_machine(self):
         self.make([HOST], others=['one', 'two'])
         self.deploy('teller', 'one')

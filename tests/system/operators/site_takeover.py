@@ -99,6 +99,14 @@ class SiteTakeover(SiteRig):
         self.lose_the_main_zone()
         self.assertFalse(missing_from(self.keys, KEYS), 'scripts of users name what is gone')
 
+    def test_a_new_site_with_one_voter_needs_no_restart(self):
+        self.machines = Machines(self, MAIN, HOSTS[0], are_real=True)
+        self.init(MAIN, '--standby', HOSTS[0])
+        add_settings(self.site, SMALL_MEMBER)
+        self.deploy()
+        self.assertEqual(json_lines(self.deploy('--json'))[-1]['restarts_due'], [])
+        await_that(lambda: self.try_tool('status').stdout.startswith('No problems'), 'a status without troubles', 15)
+
     def write_sample(self):
         """Is run by name, as tests/golden/README.md says."""
         self.lose_the_main_zone()

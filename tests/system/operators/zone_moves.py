@@ -63,6 +63,21 @@ class ZoneMoves(SequencerTest):
         self.assert_refused(refused, 1, f'member {dead.id}', 'does not answer', 'nothing was changed')
         self.assertEqual(self.voters(), EAST)
 
+    def test_the_status_names_a_learner_that_the_serving_zone_needs_as_a_voter(self):
+        def advice():
+            verdict = json.loads(run([FULMAR, 'status', '--json', '--dir', self.cluster.leader().driver_dir]).stdout)['verdict']
+            return {each['name']: each['text'] for each in [verdict['cause'], *verdict['others']] if each}.get(
+                'learner_in_serving_zone')
+
+        self.start_zones()
+        self.assertIsNone(advice())
+        # A member that was off during a takeover returns in this way.
+        learner = next(number for number in EAST if number != self.cluster.leader().id)
+        self.assert_done(self.as_admin('demote', learner, '--timeout', 30))
+        self.assertIn(f'cluster promote {learner}', await_that(advice, 'the status names the learner', 15))
+        self.assert_done(self.as_admin('promote', learner, '--timeout', 30))
+        await_that(lambda: not advice(), 'the trouble ends', 15)
+
     def test_a_move_fails_if_an_application_has_no_writer(self):
         self.members(zone='east', idle='sleep')
         self.peer('count', '--replica', 'a').await_line('live at index', 30)

@@ -41,6 +41,18 @@ class Present(ReadersTest):
             self.assertEqual(export.returncode, 0, export.output())
             self.assertGreaterEqual(json_lines(export.stdout)[-1]['index'], index)
 
+    def test_a_reader_that_lists_one_member_goes_on_without_it(self):
+        self.members(3)
+        self.write('before')
+        listed = self.cluster.leader()
+        (only,) = (each for each in self.cluster.ingress().split(',') if each.startswith(f'{listed.id}='))
+        export = self.start([FULMAR, 'sequencer', 'log', '--json', '--dir', self.dir, '--members', only])
+        export.await_line('"before"')
+        listed.kill()
+        self.cluster.leader(besides=listed)
+        self.write('after')
+        export.await_line('"after"', 20)
+
     def lag_ns(self, member, name):
         counters = run([FULMAR, 'stat', '--json', '--match', f'lag ns: {name}', '--dir', member.driver_dir])
         return int(re.search(r'"value": ?(\d+)', counters.stdout)[1])
