@@ -66,6 +66,13 @@ std::vector<std::string> LaterLimits::warnings() const {
                         " was given after the cut, and is dropped: give it again with " +
                         config::advised({"sequencer limit", {names.first}, std::move(options)}));
     }
+    for (const auto& [names, rate] : at_cut_) {
+        if (!at_end_.contains(names)) {
+            lines.push_back(
+                "a limit on " + sequencer::quote(names.first) +
+                " was removed after the cut, and holds again: `fulmar sequencer status` lists it");
+        }
+    }
     return lines;
 }
 

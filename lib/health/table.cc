@@ -29,8 +29,8 @@ constexpr auto kTable = std::to_array<KindRow>({
         "{?rival}another cluster was recovered from the same history|"
         "{?export}another cluster was recovered from this one|"
         "another cluster has taken its place]], so {it} has suspended itself",
-        "[[{?rival}run <cluster resume> in the one that is to stay; in the other, {export}restart the members "
-        "with empty directories|"
+        "[[{?rival}stop the one that is to go, and run <cluster resume> in the other; in the stopped one, "
+        "{export}restart the members with empty directories|"
         "{export}restart its members with empty directories, and follow the other leader's status; to "
         "keep this cluster instead, stop the other one, move its directories aside, and run <cluster "
         "resume>|<cluster status> says what to do]]"},
@@ -125,7 +125,7 @@ constexpr auto kTable = std::to_array<KindRow>({
         "zone {subject} could not take over[[, because {lack}]][[{?silent}, and it is {time} behind]]",
         "[[{?silent}check the line to it, and start its members that are down|"
         "{?slow}see what slows that replica, or run it on a quicker machine|"
-        "{?no_replica}start its replicas that have ended, or start a standby replica on the driver of one of its members|"
+        "{?no_replica}wait for one that catches up, start those that have ended, or start a standby replica on the driver of one of its members|"
         "{?logins}deploy again, or give all members the same `credentials-file` and reload them|"
         "{?behind}check the line to it, and its members' disks|"
         "{?lack}wait while its members copy the snapshots; if that lasts, their output says why|"
@@ -337,13 +337,13 @@ constexpr auto kTable = std::to_array<KindRow>({
         "{it} has only one of its {replicas} replicas left",
         "start another; if one is enough, this ends after a day, or with the next leader"},
     {Kind::kReplicaBehind, "replica_behind", kWarning, kApplication, "fulmar_troubles", "FulmarTroubleLasts",
-        "[[replica '{replica}' of {it}|{it} has a replica that]] stays [[{time}|seconds]] or more behind the "
-        "quickest one, so answers would wait if that one failed",
+        "[[replica '{replica}' of {it}|{it} has a replica that]] stays [[{time}|seconds]] or more behind, so "
+        "answers wait whenever no quicker one runs",
         "see what slows it, or run it on a quicker machine"},
     {Kind::kSlowRecovery, "slow_recovery", kWarning, kApplication, "fulmar_troubles", "FulmarTroubleLasts",
         "[[replica '{replica}' of {it}|{it} has a replica that]] would need [[about {time}|long]] after a restart",
         "<sequencer snapshot {subject}> shortens that once; to keep it short, [[{?no_folder}start the replica with --snapshots, and ]]"
-        "[[{?no_folder}run a second writer|{?alone}run a second writer|make its snapshots quicker]], or raise `sequencer.recovery-time`"},
+        "[[{?no_folder}run a second writer|{?alone}run a second writer that keeps up|{?doubted}restart it, since a snapshot was withdrawn|make its snapshots quicker]], or raise `sequencer.recovery-time`"},
     {Kind::kCanaryDiffers, "canary_differs", kNotice, kApplication, "fulmar_sequencer_canary_differences", "",
         "{it} has a canary that differs", "<sequencer status> says where"},
     {Kind::kNeedsSnapshot, "needs_snapshot", kWarning, kApplication, "fulmar_sequencer_log_needed_bytes",

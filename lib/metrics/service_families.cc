@@ -105,7 +105,7 @@ constexpr std::array kListedFamilies{
     source_gauge(of_sequencer::kRecoversSlowly, "fulmar_sequencer_recovers_slowly",
         "1 while a replica would repeat more than six times `sequencer.recovery-time` of work after a restart."),
     source_gauge(of_sequencer::kReplicaBehindMs, "fulmar_sequencer_replica_behind_seconds",
-        "How far a replica stays behind its application's quickest one, or 0.", kMilliseconds),
+        "How far a replica stays behind, if that is seconds, or else 0.", kMilliseconds),
     source_gauge(of_sequencer::kHandOverDoubted, "fulmar_sequencer_hand_over_doubted",
         "1 if a writer has found another state than the one that the last hand-over has passed on."),
     member_gauge(of_service::kPeerSigns, "fulmar_cluster_peer_signs",

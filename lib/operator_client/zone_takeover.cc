@@ -8,7 +8,7 @@
 namespace fulmar::operator_client {
 namespace {
 
-using Stage = TakeoverView::Stage;
+using RunStage = TakeoverView::Stage;
 using Wish = TakeoverView::Wish;
 using Choice = TakeoverChoice;
 
@@ -42,7 +42,7 @@ bool has_votes(const TakeoverView& view, const HostLog& log) {
 }
 
 Choice on_all_hosts(
-    const TakeoverView& view, Choice::Kind kind, TakeoverStep step, Stage stage = Stage::kLooked) {
+    const TakeoverView& view, Choice::Kind kind, TakeoverStep step, RunStage stage = RunStage::kLooked) {
     Choice choice{kind, std::move(step), {}, stage};
     std::ranges::transform(view.near, std::back_inserter(choice.members), &SeenHost::id);
     return choice;
@@ -55,9 +55,9 @@ std::optional<Choice> check_chosen_member(const TakeoverView& view) {
     if (!mark || (chosen != nullptr && chosen->log) || has_id(view.given_up, mark->survivor)) {
         return std::nullopt;
     }
-    if (chosen != nullptr && view.stage == Stage::kLooked && view.wish != Wish::kDryRun) {
+    if (chosen != nullptr && view.stage == RunStage::kLooked && view.wish != Wish::kDryRun) {
         // That finishes a move of its files.
-        return Choice{Choice::Kind::kTake, {TakeoverStep::Kind::kStop}, {chosen->id}, Stage::kSettled};
+        return Choice{Choice::Kind::kTake, {TakeoverStep::Kind::kStop}, {chosen->id}, RunStage::kSettled};
     }
     const std::string id = std::to_string(mark->survivor);
     return refusal(
@@ -142,7 +142,7 @@ Choice undo(const TakeoverView& view, const SeenHost& best) {
 }
 
 Choice serve(const TakeoverView& view, int survivor, const HostLog& log) {
-    const bool has_begun = view.stage >= Stage::kStopped || newest_mark(view);
+    const bool has_begun = view.stage >= RunStage::kStopped || newest_mark(view);
     Choice choice = on_all_hosts(
         view, Choice::Kind::kServe, {has_begun ? TakeoverStep::Kind::kJoin : TakeoverStep::Kind::kLook});
     choice.plan = {survivor, log};
@@ -158,15 +158,15 @@ Choice serve(const TakeoverView& view, int survivor, const HostLog& log) {
 /// The members are stopped, and the operator has agreed.
 Choice recover(const TakeoverView& view, const SeenHost& best, const TakeoverPlan& agreed) {
     const cluster::TakeoverMark mark{agreed.log.term, agreed.survivor};
-    if (view.stage == Stage::kStopped) {
+    if (view.stage == RunStage::kStopped) {
         return on_all_hosts(
-            view, Choice::Kind::kTake, {.kind = TakeoverStep::Kind::kMark, .mark = mark}, Stage::kMarked);
+            view, Choice::Kind::kTake, {.kind = TakeoverStep::Kind::kMark, .mark = mark}, RunStage::kMarked);
     }
     if (best.id != agreed.survivor || !best.log || best.log->end != agreed.log.end) {
         return refusal("a log has changed meanwhile, because somebody has started or recovered a member");
     }
     return {Choice::Kind::kTake, {TakeoverStep::Kind::kRecover, {}, mark, agreed.lost, agreed.kept},
-        {best.id}, Stage::kRecovered};
+        {best.id}, RunStage::kRecovered};
 }
 
 }  // namespace
@@ -191,7 +191,7 @@ bool TakeoverView::is_missed(int member) const {
 }
 
 TakeoverChoice next_takeover_step(const TakeoverView& view) {
-    const bool has_stopped = view.stage >= Stage::kStopped;
+    const bool has_stopped = view.stage >= RunStage::kStopped;
     if (std::optional<Choice> first = has_stopped ? std::nullopt : check_chosen_member(view)) {
         return *std::move(first);
     }
@@ -199,19 +199,19 @@ TakeoverChoice next_takeover_step(const TakeoverView& view) {
     if (view.wish == Wish::kAbort) {
         return undo(view, best);
     }
-    if (view.agreed && view.stage < Stage::kRecovered) {
+    if (view.agreed && view.stage < RunStage::kRecovered) {
         return recover(view, best, *view.agreed);
     }
     if (std::string why = best.log && !has_stopped ? why_not_begin(view, best.id, *best.log) : "";
         !why.empty()) {
         return refusal(std::move(why));
     }
-    if (best.log && (has_votes(view, *best.log) || view.stage == Stage::kRecovered)) {
+    if (best.log && (has_votes(view, *best.log) || view.stage == RunStage::kRecovered)) {
         return serve(view, best.id, *best.log);
     }
     // A crash may have left a directory that can be read only after this step.
     if (!has_stopped && view.wish != Wish::kDryRun) {
-        return on_all_hosts(view, Choice::Kind::kTake, {TakeoverStep::Kind::kStop}, Stage::kStopped);
+        return on_all_hosts(view, Choice::Kind::kTake, {TakeoverStep::Kind::kStop}, RunStage::kStopped);
     }
     if (!best.log) {
         return refusal("no member of the zone has a usable log (" + best.machine + ": " + best.why_no_log +

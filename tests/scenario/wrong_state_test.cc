@@ -294,7 +294,43 @@ TEST_CASE_FIXTURE(BankScene, "wrong state: a writer that restarts during the han
     const std::string refusal = await_outcome().refusal;
     CHECK_MESSAGE(refusal.find("'s' against 'a'") != std::string::npos, refusal);
     await_live(a);
+    run_for(seconds(2));
+    // The standby had heard of a majority before the writer came, and must learn of the tie too.
+    const std::string words = words_of(health::Kind::kSnapshotsDisputed);
+    CHECK_MESSAGE(words.find("'s'") != std::string::npos, words);
     CHECK(ask() == 99);
+}
+
+TEST_CASE_FIXTURE(BankScene, "wrong state: standbys cannot outvote a writer, and the next dry run says so") {
+    (void)live({.replica = "a"});
+    const Started s = live({.replica = "s", .writes = false});
+    const Started t = live({.replica = "t", .writes = false});
+    REQUIRE(ask() == 99);
+    launch_heir();
+    bank(s).balance = bank(t).balance = 30;
+    const std::string refusal = execute({.verb = ControlVerb::kSwitch, .version = 2});
+    CHECK_MESSAGE(refusal.find("a majority that includes a writer") != std::string::npos, refusal);
+    run_for(seconds(2));
+    CHECK(execute({.verb = ControlVerb::kPlanSwitch, .version = 2}).starts_with("at the last hand-over"));
+    CHECK(ask() == 99);
+}
+
+TEST_CASE_FIXTURE(BankScene, "wrong state: a switch does not wait for a writer that keeps restarting") {
+    const Started a = live({.replica = "a"});
+    (void)live({.replica = "s", .writes = false});
+    fill_log();
+    launch_heir();
+    a.process.die({});
+    replay_slowly(a);
+    run_for(seconds(3));
+    a.process.die({});
+    run_for(milliseconds(10));
+    replay_slowly(a);
+    const sequencer::ControlOutcome outcome =
+        outcome_of({.verb = ControlVerb::kSwitch, .version = 2}, seconds(2));
+    CHECK(outcome.awaited == "");
+    CHECK_MESSAGE(
+        outcome.refusal.starts_with("the hand-over needs the state of the writer 'a'"), outcome.refusal);
 }
 
 TEST_CASE_FIXTURE(BankScene, "wrong state: a standby hands over without a writer, and a late one checks it") {
@@ -353,7 +389,7 @@ TEST_CASE_FIXTURE(BankScene, "bank: a limit on a name that has not opened is exp
     };
     CHECK(limit("customer", sequencer::kNoLimit).refusal.starts_with("no gateway or tenant has opened"));
     CHECK(limit("customer.", 0).refusal.starts_with("no gateway or tenant has opened"));
-    CHECK(limit("bank", 0).refusal.starts_with("no gateway or tenant has opened"));
+    CHECK(limit("bank", 0).refusal.starts_with("'bank' is an application"));
     CHECK(limit("customer", 0).explanation.starts_with("the limit is stored, but so far no gateway"));
     CHECK(ask() == 0);
     CHECK(limit("customer", sequencer::kNoLimit) == sequencer::ControlOutcome{});

@@ -135,6 +135,9 @@ Status Takeover::look() {
     for (const ZoneHosts::Host& host : hosts_.all()) {
         if (!host.seen && (!host.listed || view_.is_missed(*host.listed))) {
             say(fmt::format("  {} is left as it is: {}", host.machine, host.seen.error().message));
+        } else if (!host.seen) {
+            say(fmt::format("  member {} may still run on {}: {}", *host.listed, host.machine,
+                host.seen.error().message));
         }
     }
     return Done{};

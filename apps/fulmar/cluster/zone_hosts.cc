@@ -68,12 +68,19 @@ ZoneHosts::Host* ZoneHosts::near(int member) const {
 Status ZoneHosts::find(const std::vector<int>& left_out) {
     std::vector<Host*> hosts;
     std::ranges::transform(all_, std::back_inserter(hosts), [](Host& host) { return &host; });
-    const auto far_until = std::chrono::steady_clock::now() + std::chrono::seconds(2);
+    const auto began = std::chrono::steady_clock::now();
     FULMAR_TRY_VOID(ask({}, hosts, [&](const Host& host) {
         const auto has_answered_for_it = [&](const Host& other) {
             return other.seen && other.seen->id == host.listed;
         };
-        return !host.listed || std::chrono::steady_clock::now() < far_until ||
+        // Only the zone with the votes is expected to be lost. Another standby may have taken over.
+        const auto has_it_as_learner = [&](const Host& other) {
+            return is_near(other) && other.seen->log &&
+                   std::ranges::count(other.seen->log->learners, *host.listed) > 0;
+        };
+        const bool is_learner = host.listed && std::ranges::any_of(all_, has_it_as_learner);
+        return !host.listed ||
+               std::chrono::steady_clock::now() - began < std::chrono::seconds(is_learner ? 10 : 2) ||
                !(is_far(*host.listed) || std::ranges::any_of(all_, has_answered_for_it));
     }));
     std::string findings;

@@ -26,7 +26,7 @@ class ZoneHosts {
     ZoneHosts(std::string cluster, std::string zone) : cluster_(std::move(cluster)), zone_(std::move(zone)) {}
 
     void add(const std::string& machine, std::optional<int> member) { all_.emplace_back(machine, member); }
-    /// Looks at all machines. It does not wait long for those that are known to be of other zones.
+    /// Looks at all machines. It waits 2 s for the voters of another zone, and 10 s for its learners.
     /// The members in `left_out` do not count as near.  errors: no other host of the zone answers.
     [[nodiscard]] Status find(const std::vector<int>& left_out);
     /// Takes the step on these members' hosts side by side.  errors: that of the first host that has failed.

@@ -269,6 +269,11 @@ Run run_control(std::shared_ptr<ControlOptions> options, ControlVerb asked, std:
         if (warns) {
             (void)report(name, {ErrorCode::kGeneric, "warning: " + done->explanation});
         }
+        if (warns && options->common.json) {
+            print_json({{"pass", true}, {"finished", true}, {"outcome", outcome_text(options->command)},
+                {"warning", done->explanation}});
+            return kExitPass;
+        }
         print_outcome(options->common,
             done->explanation.empty() || warns ? outcome_text(options->command) : done->explanation);
         return kExitPass;

@@ -235,7 +235,8 @@ bool PeerHistories::on_message(const Direction& way, std::span<const std::byte> 
     report.lineage.used_until = told->get<"usedUntil">();
     report.heard = now;
     report.is_recent = true;
-    report.is_resumed = told->get<"isResumed">().value_or(0) != 0;
+    // An older release knows no rivals, so it goes on like a cluster that was resumed.
+    report.is_resumed = told->get<"isResumed">().value_or(1) != 0;
     report.lineage.history.branches.clear();
     for (const auto branch : told->group<"branches">()) {
         report.lineage.history.branches.push_back(

@@ -34,7 +34,7 @@ void Supersession::poll(Instant now, bool is_serving) {
     const std::optional<std::int64_t> rival = had_leader_ ? find_rival(now) : std::nullopt;
     const std::optional<std::int64_t> suspended = noted(Note::kSuspended);
     branch_ = suspended && parts_.state.is_suspended() ? suspended : rival;
-    parts_.histories.set_resumed(!branch_ && (suspended || is_kept()));
+    parts_.histories.set_resumed(!branch_ && !suspended && is_kept());
     if (is_serving && suspended && !parts_.state.is_suspended()) {
         note_resumption(*suspended);
     } else if (is_serving && rival) {
@@ -130,7 +130,8 @@ Status Supersession::check_resumable() const {
     for (const MemberAddress& member : parts_.options.members) {
         if (branch_ && rivalry_with(member.id) && parts_.histories.report_of(member.id)->is_resumed) {
             return fail(ErrorCode::kGeneric,
-                "the other cluster was resumed, and its member " + std::to_string(member.id) +
+                "the other cluster was resumed or cannot suspend itself, and its member " +
+                    std::to_string(member.id) +
                     " runs: only one may serve, so stop all members of that one first");
         }
     }

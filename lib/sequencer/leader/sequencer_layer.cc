@@ -71,7 +71,7 @@ class SequencerLayer final : public OrderLayer {
         leader_.instructions().set_acceptances(acceptances_);
         leader_.instructions().set_retention(retention_handler_.retention());
         leader_.instructions().on_continue(
-            [this](const std::string& name) { return retention_handler_.switches().retry(name); });
+            [this](const std::string& name) { return retention_handler_.switches().go_on(name); });
     }
 
     [[nodiscard]] bool owns(std::uint16_t schema) const override {

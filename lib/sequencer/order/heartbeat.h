@@ -76,8 +76,15 @@ struct BuildReport {
     bool operator==(const BuildReport&) const = default;
 };
 
-/// Whether a replica can take a quick-start snapshot, which goes only into its own folder.
-enum class QuickSnapshots : std::uint8_t { kNoFolder = 0, kAble = 1, kTaking = 2, kResting = 3 };
+/// Whether a replica can take a quick-start snapshot, which goes only into its own folder. kDoubted lasts
+/// from the withdrawal of a snapshot until the replica restarts.
+enum class QuickSnapshots : std::uint8_t {
+    kNoFolder = 0,
+    kAble = 1,
+    kTaking = 2,
+    kResting = 3,
+    kDoubted = 4
+};
 
 /// The part of a heartbeat that says how long a restart of the replica would take (lib/decisions/0164).
 struct RestartReport {

@@ -24,16 +24,18 @@ bool could_answer(const RegisteredReplica& replica, Instant now) {
 
 }  // namespace
 
-void measure_lag(std::span<const RegisteredReplica> all, RegisteredReplica& replica, Instant now) {
-    std::uint64_t quickest = 0;
+void measure_lag(std::span<const RegisteredReplica> all, RegisteredReplica& replica, std::uint64_t last_index,
+    Instant now) {
+    // One that is far behind must reach the log's end, since the quickest one may fail meanwhile.
+    std::uint64_t quickest = replica.lag.long_since != Instant::never() ? last_index : 0;
     for (const RegisteredReplica& each : all) {
         quickest = could_answer(each, now) ? std::max(quickest, each.said.applied) : quickest;
     }
     ReplicaLag& lag = replica.lag;
     if (replica.said.applied >= quickest) {
-        lag = {};
+        lag = {.target_at = now};
     } else if (replica.said.applied >= lag.target) {
-        lag = {quickest, now, lag.target == 0 ? Duration{} : now - lag.target_at, lag.long_since};
+        lag = {quickest, now, lag.target_at == Instant{} ? Duration{} : now - lag.target_at, lag.long_since};
     } else {
         lag.time = std::max(lag.time, now - lag.target_at);
     }
@@ -63,17 +65,22 @@ bool is_quick_snapshot_due(std::span<const RegisteredReplica> all, const Registe
 
 ApplicationPace pace_of(std::span<const RegisteredReplica> all, Duration recovery_time, Instant now) {
     ApplicationPace pace;
+    Duration longest = recovery_time * kSlowRecoveryFactor;
     for (const RegisteredReplica& each : all) {
         if (stays_behind(each, now) && (pace.behind == nullptr || each.lag.time > pace.behind->lag.time)) {
             pace.behind = &each;
         }
+        const bool is_standby = each.said.role == ReplicaRole::kStandby && each.is_present(now);
+        pace.diverged_standbys += is_standby && each.said.diverged_at != 0 ? 1U : 0U;
         const std::optional<RestartReport>& restart = each.said.restart;
-        if (restart && could_answer(each, now) && restart->work + restart->pause > pace.recovery) {
-            pace.recovery = restart->work + restart->pause;
-            // A replica with --from-start has chosen its long start.
-            const bool is_long = recovery_time != Duration{} && !each.said.from_start &&
-                                 restart->work > recovery_time * kSlowRecoveryFactor;
-            pace.recovers_slowly = is_long ? &each : pace.recovers_slowly;
+        if (!restart || !could_answer(each, now)) {
+            continue;
+        }
+        pace.recovery = std::max(pace.recovery.value_or(Duration{}), restart->work + restart->pause);
+        // A replica with --from-start has chosen its long start.
+        if (recovery_time != Duration{} && !each.said.from_start && restart->work > longest) {
+            longest = restart->work;
+            pace.recovers_slowly = &each;
         }
     }
     return pace;
@@ -92,6 +99,7 @@ health::Troubles ApplicationPace::troubles(const std::string& application) const
                             .with("replica", base::printable(recovers_slowly->said.replica))
                             .with("time", base::duration_text(restart.work + restart.pause))
                             .when("no_folder", restart.quick == QuickSnapshots::kNoFolder)
+                            .when("doubted", restart.quick == QuickSnapshots::kDoubted)
                             .when("alone", restart.quick == QuickSnapshots::kAble));
     }
     return found;

@@ -14,7 +14,8 @@
 namespace fulmar::sequencer {
 
 /// Call this after each heartbeat of `replica`, which is one of `all`.
-void measure_lag(std::span<const RegisteredReplica> all, RegisteredReplica& replica, Instant now);
+void measure_lag(std::span<const RegisteredReplica> all, RegisteredReplica& replica, std::uint64_t last_index,
+    Instant now);
 /// Whether the replica has been seconds behind the quickest one for some time.
 [[nodiscard]] bool stays_behind(const RegisteredReplica& replica, Instant now);
 
@@ -29,6 +30,7 @@ struct ApplicationPace {
     std::optional<Duration> recovery{};
     const RegisteredReplica* recovers_slowly = nullptr;  ///< that replica, if the time is too long
     const RegisteredReplica* behind = nullptr;           ///< the one that stays furthest behind
+    std::size_t diverged_standbys = 0;                   ///< They cannot take a writer's place at all.
 
     [[nodiscard]] health::Troubles troubles(const std::string& application) const;
 };

@@ -258,7 +258,7 @@ Result<HeartbeatAnswer> Retention::on_heartbeat(ReplicaHeartbeat heartbeat, Prin
     const RetentionInputs inputs = current_inputs();
     replica->joined_at = replica->joined_at < 0 ? inputs.end : replica->joined_at;
     replica->is_asked_quick = false;
-    measure_lag(replicas_.of(application->id), *replica, now_);
+    measure_lag(replicas_.of(application->id), *replica, inputs.order.index(), now_);
     record(*application, *replica, principal);
     if (knows_replicas() || inputs.end >= plan_.full_at) {
         asks_.update(inputs, *application);

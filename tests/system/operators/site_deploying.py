@@ -159,6 +159,9 @@ class Deploying(SiteRig):
         self.assert_fails(self.try_deploy(), 'mtu of 1408')
         self.assertEqual(self.state(), before)
         replace_in(self.description, 'log-mtu = 1344', 'election-timeout = "900ms"')
+        drop_in.write_text('[Service]\nEnvironment=FULMAR_NODE_LOG_TERM_LENGTH=512k\n')
+        self.assert_fails(self.try_deploy(), 'term length of 1048576')
+        drop_in.write_text('[Service]\nEnvironment=FULMAR_NODE_LOG_TERM_LENGTH=1m\n')
         self.deploy()
 
     def test_a_moved_gateway_leaves_its_former_machine(self):

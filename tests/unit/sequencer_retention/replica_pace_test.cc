@@ -26,7 +26,7 @@ struct TwoWriters {
                     now - Instant{} + seconds(1000) - (&each == &all[0] ? Duration{} : delay);
                 each.said.applied = static_cast<std::uint64_t>(since.ns / milliseconds(1).ns);
                 each.heard = now;
-                measure_lag(all, each, now);
+                measure_lag(all, each, all[0].said.applied, now);
             }
         }
     }
@@ -65,6 +65,34 @@ TEST_CASE_FIXTURE(TwoWriters, "replica pace: a replica stays behind if it is sec
         now = now + seconds(3);
     }
     CHECK_FALSE(stays_behind(all[1], now));
+}
+
+TEST_CASE_FIXTURE(TwoWriters, "replica pace: a slow replica stays behind after the quick one has gone") {
+    run(seconds(20), seconds(9));
+    const std::uint64_t last_index = all[0].said.applied;
+    all.erase(all.begin());
+    measure_lag(all, all[0], last_index, now);
+    CHECK(stays_behind(all[0], now));
+    all[0].said.applied = last_index;
+    measure_lag(all, all[0], last_index, now);
+    CHECK_FALSE(stays_behind(all[0], now));
+}
+
+TEST_CASE_FIXTURE(TwoWriters, "replica pace: no writer is asked while the other has the backlog of a pause") {
+    run(seconds(1), {});
+    now = now + seconds(2);
+    run(kHeartbeatInterval, seconds(2));
+    CHECK_FALSE(is_quick_snapshot_due(all, all[0], kSetting, now));
+    run(kHeartbeatInterval, {});
+    CHECK(is_quick_snapshot_due(all, all[0], kSetting, now));
+}
+
+TEST_CASE_FIXTURE(TwoWriters, "replica pace: a standby that has diverged is counted") {
+    run(seconds(1), {});
+    all[1].said.diverged_at = 3;
+    CHECK(pace().diverged_standbys == 0);
+    all[1].said.role = ReplicaRole::kStandby;
+    CHECK(pace().diverged_standbys == 1);
 }
 
 TEST_CASE_FIXTURE(

@@ -114,6 +114,13 @@ Words Installed::roles_files() const {
     return files;
 }
 
+std::string Installed::moved_dir_of(const std::string& unit) const {
+    const std::string named = machine_.variable_of(unit, "FULMAR_NODE_DIR");
+    return named.empty() || data_dir_of(unit, named) == data_dir_of(unit, settings_of(unit))
+               ? ""
+               : data_dir_of(unit, named);
+}
+
 Settings Installed::settings_of(const std::string& unit) const {
     const std::string file = main_file_of(unit);
     const auto settings = read_settings(format_of(file), machine_.read(file), file);

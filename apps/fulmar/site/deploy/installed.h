@@ -19,6 +19,8 @@ class Installed {
     /// Returns the files `roles` of all secure-dirs.
     [[nodiscard]] Words roles_files() const;
     [[nodiscard]] Settings settings_of(const std::string& unit) const;
+    /// Returns the directory that a member's unit names in place of the settings' one, or an empty text.
+    [[nodiscard]] std::string moved_dir_of(const std::string& unit) const;
     /// Returns the service with the files that the machine has for its items.
     [[nodiscard]] Service as_installed(Service outline) const;
     /// Returns the file that holds a unit's Pin.

@@ -109,6 +109,10 @@ std::string main_file_of(const std::string& unit) {
 std::string data_dir_of(const std::string& unit, const Settings& settings) {
     std::string dir = settings.text(kind_of_unit(unit) == Service::Kind::kBackup ? "DIR" : "dir");
     std::erase(dir, '"');
+    return data_dir_of(unit, dir);
+}
+
+std::string data_dir_of(const std::string& unit, const std::string& dir) {
     const auto whole =
         (std::filesystem::path("/var/lib/fulmar") / replaced(unit, "@", "-") / dir).lexically_normal();
     return whole.has_filename() ? whole : whole.parent_path();

@@ -113,6 +113,7 @@ inline constexpr const char* kUnitsFolder = "/etc/systemd/system/";
 [[nodiscard]] std::string main_file_of(const std::string& unit);
 /// Returns the directory that the settings of a member or a backup name.
 [[nodiscard]] std::string data_dir_of(const std::string& unit, const Settings& settings);
+[[nodiscard]] std::string data_dir_of(const std::string& unit, const std::string& dir);
 [[nodiscard]] Format format_of(const std::string& path);
 
 }  // namespace fulmar::site

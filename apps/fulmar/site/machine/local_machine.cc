@@ -61,6 +61,13 @@ class LocalMachine final : public Machine {
 
     Status add_user(const std::string& name) override { return add_system_user(name); }
     UnitState state_of(const std::string& unit) override { return local::state_of(unit); }
+    std::string variable_of(const std::string& unit, std::string_view name) override {
+        std::string value;
+        for (const std::string& each : local::variables_of(unit)) {
+            value = each.starts_with(std::string(name) + "=") ? each.substr(name.size() + 1) : value;
+        }
+        return value;
+    }
     Status control(Control what, const std::string& unit) override { return local::control(what, unit); }
 
     /// A driver takes the first IPv4 address, and an IPv6 address only if there is none.

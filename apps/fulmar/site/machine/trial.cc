@@ -96,23 +96,25 @@ Status try_settings(const Service& service, const std::string& scratch) {
     const std::string beside = std::filesystem::path(own_program()).replace_filename(name);
     const Words variables =
         is_member ? variables_of(service.unit) : Words{"FULMAR_DIR=" + service.driver_dir};
-    const auto check = [&](const std::string& file, bool checks_log) {
+    const auto check = [&](const std::string& file, bool checks_log, bool has_variables = true) {
         Words words{::access(beside.c_str(), X_OK) == 0 ? beside : name, "--config", file, "--print-config"};
         if (checks_log) {
             words.insert(words.end(), {"--check-log", "--dir", service.data_dir});
         }
         return run_program({.words = std::move(words),
-            .variables = variables,
+            .variables = has_variables ? variables : Words{},
             .inherits_variables = false,
             .folder = scratch});
     };
     const std::string installed = main_file_of(service.unit);
     ProgramEnd end = check(scratch + installed, is_member);
-    // If the installed file does not fit the log either, the member has the setting from a command line of
-    // its own.
-    if (end.status != 0 && is_member && check(installed, true).status != 0 &&
-        check(installed, false).status == 0) {
-        end = check(scratch + installed, false);
+    // If the installed file does not fit the log either, and the variables make no difference to that, the
+    // member has the setting from a command line of its own.
+    if (end.status != 0 && is_member && check(installed, false).status == 0) {
+        const ProgramEnd before = check(installed, true);
+        if (before.status != 0 && before.reason() == check(installed, true, false).reason()) {
+            end = check(scratch + installed, false);
+        }
     }
     return end.status == 0 ? Status(Done{}) : fail(ErrorCode::kGeneric, replaced(end.reason(), scratch, ""));
 }

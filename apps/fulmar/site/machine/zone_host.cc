@@ -51,7 +51,9 @@ class HostOfMember {
         : machine_(machine),
           unit_(Places{cluster}.member_unit()),
           settings_(Installed(machine, cluster).settings_of(unit_)),
-          dir_(data_dir_of(unit_, settings_)) {}
+          dir_(Installed(machine, cluster).moved_dir_of(unit_)) {
+        dir_ = dir_.empty() ? data_dir_of(unit_, settings_) : dir_;
+    }
 
     Result<ZoneHost> take(const TakeoverStep& step) {
         const auto id = config::parse_int32(settings_.text("id"));
@@ -145,7 +147,7 @@ class HostOfMember {
     Machine& machine_;
     const std::string unit_;
     const Settings settings_;
-    const std::string dir_;
+    std::string dir_;
 };
 
 }  // namespace

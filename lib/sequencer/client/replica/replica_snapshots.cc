@@ -38,14 +38,15 @@ void ReplicaSnapshots::describe(ReplicaHeartbeat& to) const {
 QuickSnapshots ReplicaSnapshots::quick_state() const {
     return is_pausing_                                                         ? QuickSnapshots::kTaking
            : !shared_.has_any_folder() || !shared_.uses_members(registration_) ? QuickSnapshots::kNoFolder
-           : is_doubted_ || shared_.client.now() < rests_until_                ? QuickSnapshots::kResting
+           : is_doubted_                                                       ? QuickSnapshots::kDoubted
+           : shared_.client.now() < rests_until_                               ? QuickSnapshots::kResting
                                                                                : QuickSnapshots::kAble;
 }
 
 std::uint64_t ReplicaSnapshots::newest_start() const {
     const bool has_kept = shared_.uses_members(registration_) && !registration_.kept.empty();
-    return std::max(
-        {stored_.index, registration_.first.index, has_kept ? registration_.kept.front().place.index : 0});
+    const std::uint64_t own = is_doubted_ ? 0 : stored_.index;  // A withdrawal outdates the folder's files.
+    return std::max({own, registration_.first.index, has_kept ? registration_.kept.front().place.index : 0});
 }
 
 ReplicaSnapshots::Due ReplicaSnapshots::due() const {

@@ -88,12 +88,14 @@ void ReplicaSwitches::on_begun() {
     is_late_ = is_served(*replica_.rules().hand_over());
     taken_for_ = replica_.rules().hand_over()->logged_at;
     voted_.reset();
+    voted_at_ = 0;
     upload_.reset();
 }
 
 void ReplicaSwitches::vote(std::uint64_t state_hash) {
     if (!replica_.rules().is_taking_over()) {
         voted_ = {shared_.host.index(), state_hash, replica_.version()};
+        voted_at_ = voted_->index;
         is_late_vote_unheard_ = is_late_;
         on_news_();
     }
@@ -101,13 +103,15 @@ void ReplicaSwitches::vote(std::uint64_t state_hash) {
 
 void ReplicaSwitches::on_result(const std::optional<StateVote>& majority, std::int64_t tied_in) {
     is_late_vote_unheard_ = false;
-    if (!voted_ || (majority ? majority->hand_over : tied_in) != taken_for_) {
+    // A writer that joins the vote later can turn a majority into a tie.
+    const bool is_news = voted_ || (!majority && voted_at_ != 0 && tied_at_ != voted_at_);
+    if (!is_news || (majority ? majority->hand_over : tied_in) != taken_for_) {
         return;
     }
     if (majority && voted_->hash != majority->state_hash) {
         replica_.agreement().on_outvoted(*voted_, majority->state_hash);
     }
-    tied_at_ = majority ? 0 : voted_->index;
+    tied_at_ = majority ? 0 : voted_at_;
     voted_.reset();
     on_news_();
 }

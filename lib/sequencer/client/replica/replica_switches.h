@@ -78,6 +78,7 @@ class ReplicaSwitches {
     const std::function<void()> on_news_;
     std::int64_t taken_for_ = 0;    ///< logged_at of the last hand-over for which a snapshot was begun
     std::optional<StateAt> voted_;  ///< the vote in that hand-over, until its result arrives
+    std::uint64_t voted_at_ = 0;    ///< the index of that vote
     std::uint64_t tied_at_ = 0;     ///< the index of the last vote, if that was a tie
     std::optional<SnapshotUpload> upload_;  ///< the upload of the hand-over's snapshot
     Instant upload_at_{};

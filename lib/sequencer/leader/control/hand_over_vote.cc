@@ -89,13 +89,17 @@ std::ptrdiff_t HandOverVote::count(std::optional<std::uint64_t> state_hash) cons
 
 std::optional<StateVote> HandOverVote::majority() const {
     const std::ptrdiff_t missing = count(std::nullopt);
+    const bool has_writers =
+        std::ranges::any_of(voters_, &Voter::writes) && !FULMAR_PLANTED(kStandbyHandsOver);
     for (const Voter& voter : voters_) {
         const std::ptrdiff_t lead = count(voter.state_hash) - missing;
         const auto is_beaten = [&](const Voter& other) {
             return !other.state_hash || other.state_hash == voter.state_hash ||
                    count(other.state_hash) < lead;
         };
-        if (voter.state_hash && lead > 0 && std::ranges::all_of(voters_, is_beaten)) {
+        // Only the writers' outputs are in the log, so standbys cannot outvote them.
+        if (voter.state_hash && (voter.writes || !has_writers) && lead > 0 &&
+            std::ranges::all_of(voters_, is_beaten)) {
             return StateVote{begun_.logged_at, *voter.state_hash};
         }
     }
@@ -108,10 +112,11 @@ bool HandOverVote::admits(std::uint64_t state_hash) const {
 
 bool HandOverVote::is_confirmed() const {
     const std::optional<StateVote> winner = majority();
-    const auto confirms = [&winner](const Voter& each) {
-        return each.writes && each.state_hash == winner->state_hash;
-    };
-    return winner && count(winner->state_hash) > 1 && std::ranges::any_of(voters_, confirms);
+    return winner && count(winner->state_hash) > 1 && std::ranges::any_of(voters_, &Voter::writes);
+}
+
+bool HandOverVote::has_voters_of(const HandOverVote& other) const {
+    return std::ranges::is_permutation(voters_, other.voters_, {}, &Voter::instance, &Voter::instance);
 }
 
 std::string HandOverVote::names_with(std::optional<std::uint64_t> state_hash) const {
@@ -135,8 +140,9 @@ std::string HandOverVote::tie() const {
             sides += (sides.empty() ? "" : " against ") + names_with(voter.state_hash);
         }
     }
-    return "the replicas have different states, and no state has a majority (" + sides +
-           "); restart them one at a time, or stop those whose state is wrong, and switch again";
+    return "the replicas have different states, and no state has a majority" +
+           std::string(std::ranges::any_of(voters_, &Voter::writes) ? " that includes a writer (" : " (") +
+           sides + "); restart them one at a time, or stop those whose state is wrong, and switch again";
 }
 
 std::string HandOverVote::awaited() const {

@@ -34,12 +34,14 @@ class HandOverVote {
     void review(const SwitchFacts& facts, const RegisteredReplicas& replicas, Instant now);
 
     [[nodiscard]] std::int64_t hand_over() const { return begun_.logged_at; }
-    /// The state that has the most votes, once the missing votes cannot change that.
+    /// The state that has the most votes, once the missing votes cannot change that. If writers vote, one of
+    /// them must have it.
     [[nodiscard]] std::optional<StateVote> majority() const;
     /// Whether the members may take an outgoing snapshot with this state. Without voters they take any.
     [[nodiscard]] bool admits(std::uint64_t state_hash) const;
     /// Whether a writer and another replica have both voted for the majority's state.
     [[nodiscard]] bool is_confirmed() const;
+    [[nodiscard]] bool has_voters_of(const HandOverVote& other) const;
     [[nodiscard]] bool is_tied() const { return !voters_.empty() && count(std::nullopt) == 0 && !majority(); }
     /// Says why the hand-over must be cancelled. It is empty unless the votes are tied.
     [[nodiscard]] std::string tie() const;

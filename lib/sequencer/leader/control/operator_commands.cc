@@ -158,8 +158,12 @@ std::optional<Status> OperatorCommands::limit(const ControlCommand& wanted, std:
             const std::string unknown =
                 "no gateway or tenant has opened as " + quote(wanted.name) +
                 ": `fulmar sequencer status` lists the names, and a tenant's is its prefix without the dot";
-            const bool can_cover = !wanted.name.empty() && !wanted.name.ends_with('.') &&
-                                   leader_.applied().find(wanted.name) == nullptr;
+            if (leader_.applied().find(wanted.name) != nullptr) {
+                return fail(ErrorCode::kGeneric,
+                    quote(wanted.name) +
+                        " is an application, and limits are on gateways: name a gateway, and give the application with --to");
+            }
+            const bool can_cover = !wanted.name.empty() && !wanted.name.ends_with('.');
             if (!can_cover || (wanted.rate == kNoLimit && std::ranges::none_of(limits, is_of_name))) {
                 return fail(ErrorCode::kGeneric, unknown);
             }

@@ -105,6 +105,11 @@ std::optional<Status> SwitchHandler::advance_switch(const ClaimedApplication& ap
         if (std::optional<Status> ready = await_voters(facts, *way, vote, command); !ready || !*ready) {
             return ready;
         }
+        const auto is_tied = [](const ReplicaHeartbeat* each) { return each->build.tied_at != 0; };
+        if (memory.vote && memory.vote->is_tied() && memory.vote->has_voters_of(vote) &&
+            std::ranges::any_of(facts.running, is_tied)) {
+            return fail(ErrorCode::kGeneric, "at the last hand-over " + memory.vote->tie());
+        }
     }
     if (is_plan) {
         return planned(way->kind == ChangeKind::kInPlace ? SwitchWay::kInPlace
@@ -124,7 +129,7 @@ std::optional<Status> SwitchHandler::advance_switch(const ClaimedApplication& ap
 }
 
 std::optional<Status> SwitchHandler::await_voters(
-    const SwitchFacts& facts, const RuleChange& way, const HandOverVote& vote, Command& command) const {
+    const SwitchFacts& facts, const RuleChange& way, const HandOverVote& vote, Command& command) {
     const bool may_wait = now_ < command.given + (command.deadline - command.given) / 2;
     const auto wait_or_refuse = [may_wait](std::string why) {
         return may_wait ? std::nullopt : std::optional<Status>(fail(ErrorCode::kGeneric, std::move(why)));
@@ -138,7 +143,7 @@ std::optional<Status> SwitchHandler::await_voters(
                               !FULMAR_PLANTED(kStandbyHandsOver);
     if (const std::string writer = lacks_writer ? recovering_writer(facts, replicas_) : ""; !writer.empty()) {
         const RegisteredReplica* last = replicas_.find(facts.application.id, writer);
-        const bool moves = last != nullptr && last->moved_at > command.given;
+        const bool moves = last != nullptr && memories_[facts.application.id].recovered_at > command.given;
         command.outcome.awaited = moves && !may_wait ? "the writer " + quote(writer) + " has reached index " +
                                                            std::to_string(last->said.applied) + " of " +
                                                            std::to_string(leader_.last_index())

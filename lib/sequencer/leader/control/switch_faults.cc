@@ -56,21 +56,25 @@ bool SwitchHandler::is_retrying(ApplicationId application, const ReplicaHeartbea
            replica.build.can_retry;
 }
 
-bool SwitchHandler::retry(const std::string& name) {
+bool SwitchHandler::go_on(const std::string& name) {
     const ClaimedApplication* application = retention_.claims().find(name);
     if (application == nullptr || !follow_leadership()) {
         return false;
     }
-    Memory& memory = memories_[application->id];
+    const bool had_dissent = std::exchange(memories_[application->id].dissent, std::nullopt).has_value();
+    return retry(*application) || had_dissent;
+}
+
+bool SwitchHandler::retry(const ClaimedApplication& application) {
+    Memory& memory = memories_[application.id];
     memory.retries.clear();
-    for (const RegisteredReplica& replica : replicas_.of(application->id)) {
+    for (const RegisteredReplica& replica : replicas_.of(application.id)) {
         if (replica.is_present(now_) && replica.said.build.can_retry) {
             memory.retries.emplace_back(replica.said.instance, replica.said.build.fault);
         }
     }
-    const bool had_dissent = std::exchange(memory.dissent, std::nullopt).has_value();
     if (memory.retries.empty()) {
-        return had_dissent;
+        return false;
     }
     memory.thrown = {.passed = memory.thrown.passed};
     memory.ended.reset();
@@ -155,7 +159,7 @@ void SwitchHandler::watch_faults(const ClaimedApplication& application) {
     if (std::exchange(memory.withdrawn_at, application.withdrawn_at) != application.withdrawn_at &&
         faults_of(application).summary.unloadable != 0) {
         memory.ended.reset();
-        retry(application.name);
+        retry(application);
     }
     leader_.set_stop(application.name, faults_of(application).stop);
 }

@@ -123,6 +123,12 @@ Result<HeartbeatAnswer> SwitchHandler::answer(
 void SwitchHandler::remember(const ClaimedApplication& application, const ReplicaHeartbeat& heartbeat) {
     Memory& memory = memories_[application.id];
     const BuildReport& build = heartbeat.build;
+    if (heartbeat.role == ReplicaRole::kWriter && heartbeat.is_live) {
+        memory.recovered_to.reset();
+    } else if (heartbeat.role == ReplicaRole::kWriter && heartbeat.applied > memory.recovered_to) {
+        memory.recovered_to = heartbeat.applied;
+        memory.recovered_at = now_;
+    }
     const RuleChange* open = application.rules.hand_over();
     if (open != nullptr && memory.vote) {
         memory.vote->take(heartbeat, now_);

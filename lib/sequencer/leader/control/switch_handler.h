@@ -58,7 +58,7 @@ class SwitchHandler {
     /// Returns the alarm of a writer that has found another state than the last hand-over's, or null.
     [[nodiscard]] const health::Trouble* dissent_in(const ClaimedApplication& application) const;
     /// Lets the application's parked replicas try again, and ends that alarm. Returns whether it had either.
-    bool retry(const std::string& name);
+    bool go_on(const std::string& name);
     /// A replica offers this snapshot. Incoming replicas with different states cancel their hand-over.
     /// errors: kResourceTemporarilyUnavailable for an outgoing snapshot, unless it has the majority's state.
     [[nodiscard]] Status on_offered(const KeptSnapshot& snapshot);
@@ -92,6 +92,9 @@ class SwitchHandler {
         Fault hung{};                        ///< the last call in which a replica has hung
         std::optional<HandOverVote> vote{};  ///< of the hand-over that it has begun last
         std::optional<health::Trouble> dissent{};
+        /// How far a writer has come since one was live, and when. One that keeps restarting gets no further.
+        std::optional<std::uint64_t> recovered_to{};
+        Instant recovered_at{};
     };
 
     /// Returns whether this member leads at a level that has rules.
@@ -101,6 +104,8 @@ class SwitchHandler {
     /// A writer has reached the place of a hand-over that has ended without its vote.
     void judge_late_vote(
         const ClaimedApplication& application, const std::string& writer, const StateVote& vote);
+    /// Lets the application's parked replicas try again. Returns whether it had any.
+    bool retry(const ClaimedApplication& application);
     [[nodiscard]] Result<HeartbeatAnswer> answer(
         ReplicaHeartbeat heartbeat, std::span<const std::byte> principal);
     void remember_fault(const ClaimedApplication& application, const ReplicaHeartbeat& heartbeat);
@@ -116,7 +121,7 @@ class SwitchHandler {
     [[nodiscard]] Result<RuleChange> find_way(const ClaimedApplication& application, const Command& command);
     /// Checks that the replicas whose votes count are there. Returns nothing while the command should wait.
     [[nodiscard]] std::optional<Status> await_voters(
-        const SwitchFacts& facts, const RuleChange& way, const HandOverVote& vote, Command& command) const;
+        const SwitchFacts& facts, const RuleChange& way, const HandOverVote& vote, Command& command);
     [[nodiscard]] WayOutFacts way_out_facts(const SwitchFacts& usual) const;
     /// Returns nothing if only a usual switch could execute the command.
     [[nodiscard]] std::optional<Result<RuleChange>> try_way_out(
