@@ -174,6 +174,10 @@ void SnapshotKeeper::note_failure(const Error& error) {
 
 // ---- what others hear
 
+bool SnapshotKeeper::has_just_told() const {
+    return tell_at_ == now_ + kTellHeldInterval;
+}
+
 void SnapshotKeeper::tell(Instant now) {
     tell_at_ = now + kTellHeldInterval;
     told_ = shelf_.newest();

@@ -63,6 +63,8 @@ class SnapshotKeeper {
 
     /// `order`: the consensus's last one.
     int poll(Instant now, const raft::Order& order);
+    /// Whether the last poll has done the periodic work.
+    [[nodiscard]] bool has_just_told() const;
 
     /// The state is being loaded or written: apply nothing to it. A snapshot asked for while the disk still
     /// writes the last one does not stop the log; it is taken later.

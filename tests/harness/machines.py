@@ -29,6 +29,7 @@ exec nsenter --net=/proc/$pid/ns/net --mount=/proc/$pid/ns/mnt --pid=/proc/$pid/
 '''
 # It takes the place of service.py. A service is then a process that only has the environment of its drop-ins.
 PRETENDING = r'''#!/bin/sh
+[ "$1" != --show ] || exit 0
 exec 9> "$2"
 flock 9
 trap '' HUP

@@ -260,10 +260,8 @@ TEST_CASE_FIXTURE(BankScene, "wrong state: a standby does not hand over while th
     launch_heir();
     a.process.die({});
     replay_slowly(a);
-    bool moves = true;
     SUBCASE("the writer moves") {}
-    SUBCASE("the writer stands still") {
-        moves = false;
+    SUBCASE("the writer is inside a long entry") {
         run_for(seconds(1));
         bank(a).busy_until = clock_of(kClients) + seconds(5);
         run_for(milliseconds(100));
@@ -272,8 +270,7 @@ TEST_CASE_FIXTURE(BankScene, "wrong state: a standby does not hand over while th
         const sequencer::ControlOutcome outcome = outcome_of({.verb = verb, .version = 2}, seconds(2));
         INFO(outcome.refusal, outcome.awaited);
         REQUIRE_FALSE(bank(a).core.is_live());
-        CHECK(outcome.awaited.starts_with("the writer 'a' has reached index") == moves);
-        CHECK(outcome.refusal.starts_with("the hand-over needs the state of the writer 'a'") == !moves);
+        CHECK(outcome.awaited.starts_with("the writer 'a' has reached index"));
     }
     REQUIRE(run_until([&] { return bank(a).core.is_live(); }, seconds(10)));
     CHECK(execute({.verb = ControlVerb::kSwitch, .version = 2}).find("no state has a majority") !=
@@ -323,9 +320,12 @@ TEST_CASE_FIXTURE(BankScene, "wrong state: a switch does not wait for a writer t
     a.process.die({});
     replay_slowly(a);
     run_for(seconds(3));
-    a.process.die({});
-    run_for(milliseconds(10));
-    replay_slowly(a);
+    for (const Instant until = clock_of(kClients) + seconds(15); clock_of(kClients) < until;
+         run_for(seconds(1))) {
+        a.process.die({});
+        run_for(milliseconds(10));
+        replay_slowly(a);
+    }
     const sequencer::ControlOutcome outcome =
         outcome_of({.verb = ControlVerb::kSwitch, .version = 2}, seconds(2));
     CHECK(outcome.awaited == "");

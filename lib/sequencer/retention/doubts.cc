@@ -77,7 +77,9 @@ void Doubts::review(const RetentionInputs& inputs, const ClaimedApplication& app
                                                   : inputs.claims.find(each.application) == nullptr;
     });
     const SourceState* source = inputs.source_of(application);
-    const std::vector<const RegisteredReplica*> outvoted = outvoted_writers(inputs, application);
+    const bool is_disputed = source != nullptr && source->dispute.verdict() == Dispute::Verdict::kOutnumbered;
+    const auto outvoted =
+        is_disputed ? outvoted_writers(inputs, application) : std::vector<const RegisteredReplica*>();
     for (const RegisteredReplica& replica : inputs.replicas.of(application.id)) {
         for (const Doubt& repeated : replica.said.build.doubts) {
             add(inputs, application, repeated);

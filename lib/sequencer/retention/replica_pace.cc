@@ -71,7 +71,7 @@ ApplicationPace pace_of(std::span<const RegisteredReplica> all, Duration recover
             pace.behind = &each;
         }
         const bool is_standby = each.said.role == ReplicaRole::kStandby && each.is_present(now);
-        pace.diverged_standbys += is_standby && each.said.diverged_at != 0 ? 1U : 0U;
+        pace.diverged_standby = is_standby && each.said.diverged_at != 0 ? &each : pace.diverged_standby;
         const std::optional<RestartReport>& restart = each.said.restart;
         if (!restart || !could_answer(each, now)) {
             continue;
@@ -92,6 +92,11 @@ health::Troubles ApplicationPace::troubles(const std::string& application) const
         found.push_back(health::Trouble{health::Kind::kReplicaBehind, application}
                             .with("replica", base::printable(behind->said.replica))
                             .with("time", base::duration_text(behind->lag.time)));
+    }
+    if (diverged_standby != nullptr) {
+        found.push_back(health::Trouble{health::Kind::kDiverged, application}
+                            .with("replica", base::printable(diverged_standby->said.replica))
+                            .with("index", diverged_standby->said.diverged_at));
     }
     if (recovers_slowly != nullptr) {
         const RestartReport restart = recovers_slowly->said.restart.value_or(RestartReport{});

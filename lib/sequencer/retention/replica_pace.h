@@ -28,9 +28,9 @@ void measure_lag(std::span<const RegisteredReplica> all, RegisteredReplica& repl
 struct ApplicationPace {
     /// How long its slowest writer or standby would need after a restart. It is empty if none tells that.
     std::optional<Duration> recovery{};
-    const RegisteredReplica* recovers_slowly = nullptr;  ///< that replica, if the time is too long
-    const RegisteredReplica* behind = nullptr;           ///< the one that stays furthest behind
-    std::size_t diverged_standbys = 0;                   ///< They cannot take a writer's place at all.
+    const RegisteredReplica* recovers_slowly = nullptr;   ///< that replica, if the time is too long
+    const RegisteredReplica* behind = nullptr;            ///< the one that stays furthest behind
+    const RegisteredReplica* diverged_standby = nullptr;  ///< It cannot take a writer's place at all.
 
     [[nodiscard]] health::Troubles troubles(const std::string& application) const;
 };

@@ -87,12 +87,12 @@ TEST_CASE_FIXTURE(TwoWriters, "replica pace: no writer is asked while the other 
     CHECK(is_quick_snapshot_due(all, all[0], kSetting, now));
 }
 
-TEST_CASE_FIXTURE(TwoWriters, "replica pace: a standby that has diverged is counted") {
+TEST_CASE_FIXTURE(TwoWriters, "replica pace: a standby that has diverged is named") {
     run(seconds(1), {});
     all[1].said.diverged_at = 3;
-    CHECK(pace().diverged_standbys == 0);
+    CHECK(pace().diverged_standby == nullptr);
     all[1].said.role = ReplicaRole::kStandby;
-    CHECK(pace().diverged_standbys == 1);
+    CHECK_MESSAGE(has(words(), "replica 'b' of"), words());
 }
 
 TEST_CASE_FIXTURE(

@@ -32,12 +32,6 @@ class Installer {
             return fail(ErrorCode::kGeneric,
                 "another deploy has changed this machine meanwhile: deploy again when it has ended");
         }
-        const bool moves_log = step_.kind == kSetAside || step_.kind == kBeginLog;
-        if (const std::string moved = moves_log ? installed_.moved_dir_of(unit_) : ""; !moved.empty()) {
-            return fail(
-                ErrorCode::kGeneric, "FULMAR_NODE_DIR in the unit of " + unit_ + " names " + moved +
-                                         ", which a deploy does not manage: set `dir` in site.toml instead");
-        }
         switch (step_.kind) {
             case kClaim: return claim();
             case kPut: return put();

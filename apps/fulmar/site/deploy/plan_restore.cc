@@ -66,6 +66,13 @@ class Placing {
     }
 
     void plan() {
+        for (const auto& [part, target] : hosts_) {
+            if (const std::string& moved = target->found().log.moved_to; !moved.empty()) {
+                plan_.refusals.push_back(fmt::format(
+                    "FULMAR_NODE_DIR on {} names {}, where a restore would not put the log: set `dir` in site.toml instead",
+                    target->machine, moved));
+            }
+        }
         note_what_is_replaced();
         if (std::ranges::none_of(hosts_, [this](const Host& host) { return has_started(host); })) {
             check_copies();

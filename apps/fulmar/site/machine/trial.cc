@@ -96,10 +96,15 @@ Status try_settings(const Service& service, const std::string& scratch) {
     const std::string beside = std::filesystem::path(own_program()).replace_filename(name);
     const Words variables =
         is_member ? variables_of(service.unit) : Words{"FULMAR_DIR=" + service.driver_dir};
+    constexpr std::string_view kDir = "FULMAR_NODE_DIR=";
+    std::string dir = service.data_dir;
+    for (const std::string& each : variables) {
+        dir = each.starts_with(kDir) ? data_dir_of(service.unit, each.substr(kDir.size())) : dir;
+    }
     const auto check = [&](const std::string& file, bool checks_log, bool has_variables = true) {
         Words words{::access(beside.c_str(), X_OK) == 0 ? beside : name, "--config", file, "--print-config"};
         if (checks_log) {
-            words.insert(words.end(), {"--check-log", "--dir", service.data_dir});
+            words.insert(words.end(), {"--check-log", "--dir", dir});
         }
         return run_program({.words = std::move(words),
             .variables = has_variables ? variables : Words{},

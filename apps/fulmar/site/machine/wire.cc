@@ -48,7 +48,7 @@ FULMAR_WIRE_FIELDS(SurveyRequest, cluster, services, names, asks_for_log, asks_f
 FULMAR_WIRE_FIELDS(ClusterView::Member, id, address, is_voter, presence)
 FULMAR_WIRE_FIELDS(ClusterView::Application, name, active_build, is_halted, replicas)
 FULMAR_WIRE_FIELDS(ClusterView, history, leader, members, applications, backups)
-FULMAR_WIRE_FIELDS(LogFacts, has_files, histories, member, voters, term, active_builds)
+FULMAR_WIRE_FIELDS(LogFacts, has_files, histories, member, voters, term, active_builds, moved_to)
 FULMAR_WIRE_FIELDS(UnitState, is_running, is_enabled, is_outdated, process, fingerprint)
 FULMAR_WIRE_FIELDS(Readiness, obstacles, advice, needs_root)
 FULMAR_WIRE_FIELDS(ServiceFacts, state, started, installed, digests, readiness, rejection)

@@ -143,7 +143,9 @@ std::optional<Status> SwitchHandler::await_voters(
                               !FULMAR_PLANTED(kStandbyHandsOver);
     if (const std::string writer = lacks_writer ? recovering_writer(facts, replicas_) : ""; !writer.empty()) {
         const RegisteredReplica* last = replicas_.find(facts.application.id, writer);
-        const bool moves = last != nullptr && memories_[facts.application.id].recovered_at > command.given;
+        // A replica reports nothing inside an entry of the log, which may hold many slow messages.
+        const bool moves = last != nullptr &&
+                           now_ - memories_[facts.application.id].recovered_at < RegisteredReplicas::kMemory;
         command.outcome.awaited = moves && !may_wait ? "the writer " + quote(writer) + " has reached index " +
                                                            std::to_string(last->said.applied) + " of " +
                                                            std::to_string(leader_.last_index())

@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include "sequencer/leader/leader.h"
-#include "sequencer/retention/retention.h"
 
 namespace fulmar::sequencer {
 namespace {
@@ -41,9 +40,6 @@ ApplicationHealth health_of(
             health.standbys += standby.applied > 0 ? 1 : 0;
             note_version(standby.version);
         }
-    }
-    if (log.replicas != nullptr) {
-        health.diverged += log.replicas->pace_of(application.name).diverged_standbys;
     }
     if (const ReplicaSnapshot* snapshot = application.newest_snapshot()) {
         health.snapshot_age = nanoseconds(applied.time_ns() - snapshot->time_ns);
