@@ -49,7 +49,7 @@ class SiteTakeover(SiteRig):
         with self.machines.away(*HOSTS):
             self.try_deploy()
         self.await_lack('logins')
-        add_settings(self.site, 'retention = "2h"\n')  # The members' restarts stay due.
+        add_settings(self.site, 'snapshot-interval = "64m"\n')  # The members' restarts stay due.
         self.noted('site deploy', self.deploy('--json'))
         self.await_lack('"ready": true')
 
