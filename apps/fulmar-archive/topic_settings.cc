@@ -14,6 +14,10 @@ using archive::TopicSettings;
 
 constexpr std::array<std::string_view, 5> kTopicKeys{"channel", "stream", "remote", "keep", "keep-bytes"};
 
+using Role = config::Word<LinkRole>;
+constexpr std::array kWriterRoles{Role{"reader", LinkRole::kReader}, Role{"gateway", LinkRole::kGateway},
+    Role{"operator", LinkRole::kOperator}, Role{"member", LinkRole::kMember}};
+
 TopicSettings& topic_named(std::vector<TopicSettings>& topics, std::string_view name) {
     const auto found = std::ranges::find(topics, name, &TopicSettings::name);
     return found != topics.end() ? *found : topics.emplace_back(TopicSettings{.name = std::string(name)});
@@ -101,6 +105,10 @@ void add_topics(config::SettingTable& table, drivers::ArchiveOptions& options) {
         .has_tables = true;
     table.add_list(
         {"topic"}, options.plain_topics, "One more topic, on aeron:ipc and without a limit; may be repeated");
+    table.add({"topic-writer-role"}, options.server.topic_writer_role,
+        config::Maybe<config::Words<LinkRole>>{{kWriterRoles}, "unset"},
+        "With encrypted links, the least role that may write to topics: reader, gateway, operator or member. "
+        "Members always may. Unless it is set, readers may too");
 }
 
 }  // namespace fulmar::archived

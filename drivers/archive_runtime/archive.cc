@@ -17,6 +17,7 @@
 #include "archive_server/mark_file.h"
 #include "archive_server/server.h"
 #include "base/statistic.h"
+#include "client/link_state.h"
 #include "drivers/archive_runtime/archive_sleep.h"
 #include "drivers/archive_runtime/directory_lock.h"
 #include "drivers/archive_runtime/directory_watch.h"
@@ -468,6 +469,12 @@ Status RunningArchive::start_server() {
     description_.push_back("recordings: " + std::to_string(server_->catalog().size()));
     for (const archive::TopicSettings& topic : options_.server.topics) {
         description_.push_back("topic: " + topic.name + " on " + topic.channel);
+    }
+    if (listener_ && !options_.server.topics.empty() && !options_.server.topic_writer_role &&
+        client::link_mode(client_->counters()) != layout::LinkMode::kOff) {
+        listener_({ErrorCode::kGeneric,
+            "warning: the role reader may write to topics, because topic-writer-role is not set: set it to "
+            "gateway, or to reader if you want that"});
     }
     for (const std::string& address : server_->control_addresses()) {
         description_.push_back("control: " + address);

@@ -11,6 +11,7 @@
 
 #include "archive/recording_writer.h"
 #include "fulmar/error.h"
+#include "fulmar/link_peer.h"
 #include "fulmar/time.h"
 
 namespace fulmar::archive {
@@ -58,6 +59,8 @@ struct ServerOptions {
     std::int32_t max_topic_replays = 4096;
     /// They have passed check_topics().
     std::vector<TopicSettings> topics;
+    /// The least role that may write to a topic over a sealed link. Without one, every role may.
+    std::optional<LinkRole> topic_writer_role;
 
     /// For a control session to become active, a replay to find its subscriber, a response to be taken.
     Duration connect_timeout = seconds(5);

@@ -9,6 +9,17 @@ namespace fulmar::archive {
 
 bool Recordings::admit(const Subscriber& subscriber, const Image& image) {
     const LinkPeer* peer = image.peer();
+    // Only a topic keeps its subscription against clients.
+    if (peer != nullptr && subscriber.owner != nullptr && !subscriber.owner->why_kept().empty()) {
+        const std::string why =
+            Rights::of(image, context_.client.counters()).why_no_writer(context_.options.topic_writer_role);
+        if (!why.empty()) {
+            context_.report(ErrorCode::kGeneric, "a publisher of the topic on " + subscriber.stripped +
+                                                     " stream " + std::to_string(subscriber.stream_id) +
+                                                     " is not recorded: " + why);
+            return false;
+        }
+    }
     if (subscriber.sender.empty() || (peer != nullptr ? peer->name == subscriber.sender
                                                       : context_.link_mode != layout::LinkMode::kRequire)) {
         return true;

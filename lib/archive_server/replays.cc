@@ -30,6 +30,16 @@ void Replays::start(Asker asker, const Request& request) {
             asker, ArchiveErrorCode::kMaxReplays, "max concurrent replays reached " + std::to_string(count));
         return;
     }
+    // A topic would take the replay for a publisher on the archive's own driver.
+    if (const std::string why = request.rights.why_no_writer(options.topic_writer_role);
+        !why.empty() && std::ranges::any_of(recordings_.subscribers(), [&](const auto& each) {
+            return each.stream_id == request.stream_id && each.source == SourceLocation::kLocal &&
+                   each.owner != nullptr && !each.owner->why_kept().empty() &&
+                   !each.stripped.starts_with("aeron:ipc");
+        })) {
+        return context_.deny(asker, "stream " + std::to_string(request.stream_id) +
+                                        " is a topic's, so replay to another one: " + why);
+    }
     const Catalog& catalog = context_.catalog.catalog();
     const std::size_t index = catalog.find(request.recording_id);
     if (index == catalog.size()) {

@@ -60,6 +60,15 @@ std::string Rights::why_not(std::uint16_t template_id) const {
     }
 }
 
+std::string Rights::why_no_writer(std::optional<LinkRole> least) const {
+    if (!least || peer.acts_as(*least)) {
+        return "";
+    }
+    return "unauthorised action: " + peer.name + " has the role " + std::string(link_role_name(peer.role)) +
+           ", and the archive's topic-writer-role is " + std::string(link_role_name(*least)) +
+           "; write from such a driver, or from the archive's own";
+}
+
 std::string Rights::refusal(std::string_view rule) const {
     return "unauthorised action: " + peer.name + " has the role " + std::string(link_role_name(peer.role)) +
            ", and " + std::string(rule) + "; ask from such a driver, or from the archive's own";

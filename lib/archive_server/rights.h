@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -45,6 +46,8 @@ struct Rights {
     }
     /// Returns why it may not send this kind of request, or an empty text if it may.
     [[nodiscard]] std::string why_not(std::uint16_t template_id) const;
+    /// Returns why it may not write to topics, or an empty text if it may.
+    [[nodiscard]] std::string why_no_writer(std::optional<LinkRole> least) const;
     /// Returns the text of a refusal. `rule` says who may do it instead.
     [[nodiscard]] std::string refusal(std::string_view rule) const;
 };

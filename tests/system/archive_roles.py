@@ -1,7 +1,7 @@
 """Archives with sealed links, and a driver for each role: the cases of tests/archive_peer/roles_test.cc, and the tool."""
 import os
 
-from harness import FULMAR, main, run
+from harness import FULMAR, await_that, main, run, udp_port
 from harness.archive_rig import ArchiveTest
 from harness.certificates import Authority
 
@@ -36,6 +36,36 @@ class ArchiveRoles(ArchiveTest):
         cases = run([os.environ['ARCHIVE_PEER'], '--test-case=*response*,*merge*,*persistent*'], 200, env={
             'FULMAR_DIR': f'{self.scratch}/archive.reader.test', 'ARCHIVE_CONTROL_CHANNEL': archive.channel})
         self.assertEqual(cases.returncode, 0, cases.stdout + archive.stderr)
+
+    def archive_with_topic(self, *options):
+        self.channel = f'aeron:udp?endpoint=127.0.0.1:{udp_port()}'
+        for name in CLIENTS[:2]:
+            self.driver('--secure-dir', self.folder(name), directory=f'{self.scratch}/{name}')
+        return self.sealed_archive('archive.reader.test', '--topics', f't.channel={self.channel}', '--topics', 't.stream=7',
+                                   '--topics', 't.remote=true', *options)
+
+    def on(self, name, *command):
+        return run([FULMAR, *command, '--dir', f'{self.scratch}/{name}'])
+
+    def test_a_reader_writes_to_a_topic_unless_a_role_is_set(self):
+        archive = self.archive_with_topic()
+        self.assertIn('warning: the role reader may write to topics', archive.stderr)
+        self.assertEqual(self.on(CLIENTS[0], 'pub', '--topic', 't', '--archive', archive.channel, '--message', 'x').returncode, 0)
+
+    def test_only_the_writers_role_gets_into_a_topic(self):
+        archive = self.archive_with_topic('--topic-writer-role', 'gateway', '--topics', 'spied.stream=8',
+                                          '--topics', f'spied.channel=aeron:udp?endpoint=127.0.0.1:{udp_port()}')
+        reader, gateway = CLIENTS[:2]
+        topic = ['--topic', 't', '--archive', archive.channel]
+        why = f"{reader} has the role reader, and the archive's topic-writer-role is gateway"
+        self.on(reader, 'pub', '--channel', self.channel, '--stream', '7', '--message', 'plain')
+        await_that(lambda: f'is not recorded: unauthorised action: {why}' in archive.stderr, 'the refusal of the publisher')
+        for name in gateway, 'archive.reader.test':
+            self.assertEqual(self.on(name, 'pub', *topic, '--message', name).returncode, 0)
+        self.assertEqual(self.on(reader, 'archive', 'replay', *topic).stdout, f'{gateway}\narchive.reader.test\n')
+        self.assert_refused(self.on(reader, 'archive', 'replay', '0', '--archive', archive.channel, '--stream', '8'), 1, why)
+        self.assertNotIn('warning', archive.stderr)
+        self.assertEqual(self.on(reader, 'pub', *topic, '--message', 'named', '--timeout', '1').returncode, 1)
 
     def test_a_timeout_says_why_the_link_was_refused(self):
         archive = self.sealed_archive('archive.reader.test')
