@@ -151,7 +151,8 @@ def add_texts(out: pathlib.Path) -> None:
 def add_services(out: pathlib.Path) -> None:
     package, sources = out / 'fulmar', ROOT / 'scripts/packaging'
     for pattern, folder in (('*.service', 'usr/lib/systemd/system'), ('*.toml', 'etc/fulmar'),
-                            ('*.rules', 'usr/lib/udev/rules.d'), ('without-iommu.conf', 'usr/share/fulmar')):
+                            ('*.rules', 'usr/lib/udev/rules.d'), ('without-iommu.conf', 'usr/share/fulmar'),
+                            ('attached-archive.conf', 'usr/share/fulmar')):
         (package / folder).mkdir(parents=True, exist_ok=True)
         for file in sources.glob(pattern):
             shutil.copy(file, package / folder)

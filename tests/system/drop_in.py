@@ -1,10 +1,11 @@
-"""A member and an archive that start as root, with the environment of the packages' drop-in, leave no file to root."""
+"""A member and an archive that start as root, with the environment of the packages' drop-in, leave no file to root.
+The other drop-in attaches an archive to a driver."""
 import os
 import pathlib
 import re
 import unittest
 
-from harness import IS_ROOT, SystemTest, main, udp_ports
+from harness import FULMAR, IS_ROOT, SystemTest, main, run, udp_ports
 from privileges import USER, identity
 
 NODE = os.environ.get('FULMAR_NODE', 'build/bin/fulmar-node')
@@ -40,6 +41,23 @@ class DropIn(SystemTest):
 
     def test_attached_archive(self):
         self.check(ARCHIVE, '--archive-dir', self.state, '--attach', self.driver(env=ENVIRONMENT).dir)
+
+
+class AttachedArchive(SystemTest):
+    def test_a_reader_outlives_the_archive(self):
+        drop_in = DROP_IN.with_name('attached-archive.conf').read_text()
+        attach = re.search(r'^Environment=(\w+)=/dev/shm/fulmard-%i$', drop_in, re.M)[1]
+        environment = {'FULMAR_DIR': f'{self.scratch}/inside', attach: self.driver().dir}
+        command = [ARCHIVE, '--config', DROP_IN.with_name('fulmar-archive-main.toml'), '--archive-dir', f'{self.scratch}/state',
+                   '--control-enabled', 'false']
+        reader = None
+        for word in 'before', 'after':
+            archive = self.start(command, env=environment)
+            archive.await_line('ready')
+            reader = reader or self.start([FULMAR, 'sub', '--dir', self.dir, '--topic', 'example', '--from', 'beginning'])
+            self.assertEqual(run([FULMAR, 'pub', '--dir', self.dir, '--topic', 'example', '--message', word]).returncode, 0)
+            reader.await_line(word)
+            self.assertEqual(archive.stop(), 0, archive.output())
 
 
 if __name__ == '__main__':
