@@ -139,6 +139,10 @@ class Programs(PageTest):
         self.link_checkout()
         self.run_page('apps/manual/reference/building.md', {'hello\n': 1, '"message":': 1}, prepare=INSTALL)
 
+    @unittest.skipUnless(list(pathlib.Path(BUILD).glob('drivers/bindings/python/*.whl')), 'the build has no Python module')
+    def test_moving_from_kafka(self):
+        self.run_page('apps/manual/reference/from-kafka.md', {'one order of 2000 messages\n': 1}, prepare=QUICK_BUILDS)
+
     def test_rings(self):
         self.run_page('apps/manual/reference/rings.md', {'sum 50005000\n': 1}, prepare=INSTALL)
 
