@@ -69,6 +69,17 @@ std::string joined(const std::string& table, std::string_view name) {
     return table.empty() ? std::string(name) : fmt::format("{}.{}", table, name);
 }
 
+/// Returns a hint if the key looks like a member's `router` in another place, or under the name `gateway`.
+std::string router_hint(const std::string& name) {
+    const std::string leaf = name.substr(name.rfind('.') + 1);
+    const std::string table = name.starts_with("member.") ? name.substr(0, name.find('.', 7)) : "member.ID";
+    if (leaf != "router" && leaf != "gateway") {
+        return "";
+    }
+    return fmt::format(": write the router of a member's port as `router` below [{}]{}", table,
+        leaf == "gateway" ? ", and a gateway program as a table [gateway.NAME]" : "");
+}
+
 /// It leaves out what has its default.
 class KeyWriter {
   public:
@@ -152,6 +163,14 @@ class KeyReader {
         if (!all_.list(known_.back()).empty()) {
             refuse(name, fmt::format("is a table: write its keys below [{}]", known_.back()));
         }
+        // A member would refuse these only at its next start.
+        for (const char* slip : {"router", "gateway"}) {
+            const std::string whole = joined(known_.back(), slip);
+            if (name == "settings" && (table_.empty() || table_.starts_with("member.")) &&
+                !all_.list(whole).empty()) {
+                refuse(joined("settings", slip), "is no setting of a member" + router_hint(whole));
+            }
+        }
         left_.erase(known_.back());
     }
     void prefix(std::string_view name, int& value) {
@@ -183,7 +202,8 @@ class KeyReader {
         for (const auto& [name, values] : left_) {
             if (!values.empty() || !contains(tables_, name)) {
                 const std::vector<std::string_view> known(known_.begin(), known_.end());
-                const std::string nearest = config::suggestion(name, known);
+                const std::string router = router_hint(name);
+                const std::string nearest = router.empty() ? config::suggestion(name, known) : router;
                 return fail(ErrorCode::kGeneric,
                     config::quoted(name) + " is no key of a site" +
                         (nearest.empty() ? ": the members' own settings go below [settings]" : nearest));

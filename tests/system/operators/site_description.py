@@ -94,6 +94,11 @@ class Description(Described):
         for old, new, *words in (
                 (address, address + 'cpsu = "2"\n', 'member.1.cpsu', 'member.1.cpus'),
                 ('name = "prod"\n', 'name = "prod"\nelection-timeout = "1s"\n', 'election-timeout', '[settings]'),
+                (address, address + 'gateway = "10.0.0.1"\n', 'member.1.gateway', '`router` below [member.1]', '[gateway.NAME]'),
+                (address, address + 'settings.router = "10.0.0.1"\n', 'member.1.settings.router', '`router` below [member.1]'),
+                ('name = "prod"\n', 'name = "prod"\nrouter = "10.0.0.1"\n', '`router` below [member.ID]'),
+                ('[settings]', '[settings]\nrouter = "10.0.0.1"', 'settings.router', '`router` below [member.ID]'),
+                ('[backup]', '[backup]\ngateway = "10.0.0.1"', 'backup.gateway', '`router` below [member.ID]'),
                 (address, address + 'learner = "perhaps"\n', 'member.1.learner', 'true or false'),
                 (address, address + 'prefix = 33\n', 'member.1.prefix', '1 to 32'),
                 (address, address + 'settings = 1\n', 'member.1.settings', 'is a table'),
