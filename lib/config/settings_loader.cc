@@ -66,6 +66,20 @@ std::string nearest_of(std::string_view name, const std::vector<std::string>& kn
     return suggestion(name, std::vector<std::string_view>(known.begin(), known.end()));
 }
 
+/// Returns a hint if the name is in a table such as [topic.x], where a setting has the tables [topics.x].
+std::string right_tables(const SettingTable& table, std::string_view name) {
+    const std::size_t dot = name.find('.');
+    for (const SettingRow& row : table.rows()) {
+        const std::array right{row.names.name};
+        if (row.has_tables && dot != std::string_view::npos && name.substr(0, dot) != right[0] &&
+            !suggestion(name.substr(0, dot), right).empty()) {
+            const std::string_view own = name.substr(dot, name.find('.', dot + 1) - dot);
+            return ": name its table [" + std::string(right[0]) + shortened(own) + "]";
+        }
+    }
+    return "";
+}
+
 /// Returns where a file must have this key, if a setting has the same name in another table or in none.
 std::string right_table(const SettingTable& table, std::string_view name) {
     const auto leaf = [](std::string_view key) { return key.substr(key.rfind('.') + 1); };
@@ -126,6 +140,11 @@ Status SettingsLoader::apply_name(
         second_dot != std::string_view::npos && table_.find(name.substr(0, second_dot)) != nullptr;
     const std::size_t dot = is_inside ? second_dot : first_dot;
     const SettingRow* map = dot == std::string_view::npos ? nullptr : table_.find(name.substr(0, dot));
+    if (const std::string right =
+            layer == SettingLayer::kFile && !is_inside ? right_tables(table_, name) : "";
+        !right.empty()) {
+        return refuse(where + ": " + quoted(name) + " is not a setting" + right);
+    }
     // This comes before the maps, because a line that is appended to a file often lands in one.
     if (const std::string right = layer == SettingLayer::kFile && !is_inside ? right_table(table_, name) : "";
         !right.empty()) {
@@ -204,8 +223,9 @@ void SettingsLoader::note_empty(const TomlKey& key, const std::string& where) {
     } else if (is_table) {
         empty_tables_.emplace(key.name, where);
     } else if (row == nullptr && !is_aeron_name(key.name + ".")) {
-        warnings_.push_back(
-            where + ": " + quoted(key.name) + " is not a setting" + nearest_of(key.name, own_names(false)));
+        const std::string right = right_tables(table_, key.name);
+        warnings_.push_back(where + ": " + quoted(key.name) + " is not a setting" +
+                            (right.empty() ? nearest_of(key.name, own_names(false)) : right));
     } else if (row != nullptr && key.kind == TomlKey::Kind::kEmptyList && !row->show().empty()) {
         unused_.push_back(
             key.name + "=[] (" + where + "): an empty list leaves the default, " + quoted(row->show()));

@@ -172,7 +172,7 @@ class Topics(ArchiveTest):
             with open(f'{self.scratch}/archive/0-{segment}.rec', 'r+b') as file:
                 file.seek(offset)
                 file.write(b'x' * 100)
-        *lines, _ = json_lines(self.read('--json').stdout)
+        lines = [line for line in self.lines('replay', '--topic', 't', status=1) if 'pass' not in line]
         expected = 1
         for before, line in zip([{}, *lines], lines):
             if 'message' in line:
@@ -186,7 +186,7 @@ class Topics(ArchiveTest):
         self.write(numbers(1, 5000, 1000))
         os.remove(f'{self.scratch}/archive/0-{1 << 20}.rec')
         os.truncate(f'{self.scratch}/archive/0-{3 << 20}.rec', 100_000)
-        *lines, _ = json_lines(self.read('--json').stdout)
+        lines = [line for line in self.lines('replay', '--topic', 't', status=1) if 'pass' not in line]
         self.assertEqual([line['position'] + line['length'] for line in lines if line.get('cause') == 'DAMAGED'],
                          [2 << 20, 4 << 20])
         self.assertEqual(int(lines[-1]['message']), 5000)
@@ -227,12 +227,17 @@ class Topics(ArchiveTest):
                             ('[topics.t]\nchannel = "udp://x"\n', "publishers' channel"),
                             ('[topics.t]\nchannel = "aeron:udp?endpont=localhost:1"\n', 'endpoint'),
                             ('[topics.t]\nchannel = "aeron:ipc?term-length=3m"\n', 'term-length'),
+                            ('[topic.t]\nkeep = "1d"\n', 'name its table [topics.t]'),
                             ('[topics.t]\nstream = 10\n', 'own requests'),
                             ('[topics.a]\nstream = 5\n[topics.b]\nstream = 5\n', 'same channel and stream')):
             with self.subTest(text):
                 refused = run([ARCHIVE, '--dir', self.dir, '--archive-dir', self.scratch + '/a', '--config', self.table(text)])
                 self.assertNotEqual(refused.returncode, 0)
                 self.assert_one_line(refused, words)
+
+    def test_an_empty_table_with_a_wrong_name_gets_a_warning(self):
+        archive = self.archive('archive', None, '--config', self.table('[topic.t]\n'))
+        self.assertIn('name its table [topics.t]', archive.stderr)
 
     def test_a_topic_that_cannot_be_recorded_is_a_trouble(self):
         self.archive('archive', None, '--topic', 't', '--low-storage-space-threshold', '1000000g')
