@@ -222,11 +222,14 @@ int run_replay(ReplayOptions& options, bool has_id) {
             fmt::format("--from: '{}' is neither a position nor a time such as 2026-01-31T12:34:56Z", from));
     }
     watch_signals();
-    const Status done =
-        has_id ? replay(options)
-               : print_topic(options,
-                     {options.topic, from.empty() ? "beginning" : from, options.count, options.follow},
-                     "archive replay");
+    const Status done = has_id ? replay(options)
+                               : print_topic(options,
+                                     {.name = options.topic,
+                                         .from = from.empty() ? "beginning" : from,
+                                         .count = options.count,
+                                         .follows = options.follow,
+                                         .fails_at_damage = true},
+                                     "archive replay");
     return done ? kExitPass : report("archive replay", done.error());
 }
 

@@ -42,11 +42,13 @@ Status print_topic(const ArchiveServer& server, const TopicReadOptions& options,
     const bool json = server.common.json;
     std::unique_ptr<TopicReader> reader;
     std::int64_t messages = 0;
+    std::int64_t damaged_bytes = 0;
     const auto wants_more = [&] { return options.count == 0 || messages < options.count; };
     topic.is_live = options.is_live;
     topic.on_error = [&, tell = topic.on_error](
                          const Error& error) { reader->error() ? void() : tell(error); };
     topic.events.on_gap = [&](const Gap& gap) {
+        damaged_bytes += options.fails_at_damage && gap.cause == GapCause::kDamaged ? gap.length : 0;
         if (json) {
             print_json({{"event", "gap"}, {"cause", to_string(gap.cause)}, {"session_id", gap.session_id},
                 {"position", gap.position}, {"length", gap.length}, {"text", gap.text}});
@@ -79,7 +81,14 @@ Status print_topic(const ArchiveServer& server, const TopicReadOptions& options,
         waiter.idle(frames, reader->next_due(waiter.now()));
     }
     if (json && !options.follows) {
-        print_json({{"messages", messages}, {"pass", true}});
+        print_json({{"messages", messages}, {"pass", damaged_bytes == 0}});
+    }
+    if (damaged_bytes > 0) {
+        return fail(ErrorCode::kGeneric,
+            fmt::format(
+                "the replay of topic {} lacks {} bytes, because the archive's files are damaged: find "
+                "them with `fulmar archive verify`, and repair them from a copy",
+                options.name, damaged_bytes));
     }
     return Done{};
 }

@@ -18,6 +18,7 @@ struct TopicReadOptions {
     std::int64_t count = 0;
     bool follows = true;  ///< Otherwise it ends when it has caught up.
     bool is_live = false;
+    bool fails_at_damage = false;  ///< It reads on past damage, and fails at its end.
 };
 
 /// Prints the messages, and each gap on stderr. With --json, each has its cursor.

@@ -17,6 +17,16 @@ using Op = port::StorageRequest::Op;
 
 enum Token : std::uint64_t { kReadFirst = 0, kReadSecond = 1, kOpen = 2, kClose = 3 };
 
+/// `content` is what the file has of a block that takes `length` bytes of the stream.
+bool is_sound(std::span<const std::byte> content, std::int64_t length, std::uint32_t checksum,
+    std::int32_t session_id) {
+    // What the file does not have of a block has to be padding.
+    const bool is_whole = length == std::ssize(content) ||
+                          wire::align_frame(wire::read_data_header(content.data()).frame_length) >= length;
+    return is_whole &&
+           (crc32c(content) == checksum || crc32c_before_frame_checksums(content, session_id) == checksum);
+}
+
 }  // namespace
 
 ReplayReader::ReplayReader(const Subject& subject, StorageHub& storage)
@@ -24,6 +34,7 @@ ReplayReader::ReplayReader(const Subject& subject, StorageHub& storage)
       storage_(storage),
       sidecar_(storage, subject.recording_id, subject.shape.segment_length),
       read_position_(subject.position) {
+    FULMAR_ASSERT(subject.read_length > 0, "a piece has room for more than one block");
     for (Piece& piece : pieces_) {
         piece.memory.resize(kHeadroom + static_cast<std::size_t>(subject_.read_length));
         piece.blocks_.reserve(kBlocksMax);
@@ -247,31 +258,33 @@ void ReplayReader::check(Piece& piece, std::size_t bytes) {
     }
     std::int64_t position = piece.from_;
     std::size_t at = kHeadroom;
-    for (const Piece::Block& block : piece.blocks_) {
-        const auto covered = static_cast<std::size_t>(block.covered);
-        const auto content = std::span<const std::byte>(piece.memory).subspan(at, covered);
-        // What the file does not have of a block has to be padding.
-        const bool is_whole =
-            block.length == block.covered ||
-            wire::align_frame(wire::read_data_header(content.data()).frame_length) >= block.length;
-        const bool matches = crc32c(content) == block.checksum ||
-                             crc32c_before_frame_checksums(content, subject_.session_id) == block.checksum;
-        if ((!matches || !is_whole) && !FULMAR_PLANTED(kReplayUnchecked)) {
-            if (piece.attempts_ == kReadAttempts) {
-                fail_damaged(position, position + block.length, "its checksum does not match");
-                if (at > piece.begin) {
-                    // What was wanted before it is sound, and goes out first.
-                    failure_behind_ = std::exchange(failure_, std::nullopt);
-                    piece.end = at;
-                    piece.state_ = Piece::State::kReady;
-                }
+    auto block = piece.blocks_.begin();
+    const auto pass_blocks = [&](bool sound_ones) {
+        for (; block != piece.blocks_.end(); ++block) {
+            const auto covered = static_cast<std::size_t>(block->covered);
+            const auto content = std::span<const std::byte>(piece.memory).subspan(at, covered);
+            if (is_sound(content, block->length, block->checksum, subject_.session_id) != sound_ones) {
+                return;
             }
-            return;
+            position += block->length;
+            at += covered;
         }
-        position += block.length;
-        at += covered;
+    };
+    pass_blocks(true);
+    if (block == piece.blocks_.end() || FULMAR_PLANTED(kReplayUnchecked)) {
+        piece.state_ = Piece::State::kReady;
+    } else if (piece.attempts_ == kReadAttempts) {
+        const std::int64_t damage_begin = position;
+        const std::size_t sound_end = at;
+        pass_blocks(false);  // One bad sector may hold dozens of blocks.
+        fail_damaged(damage_begin, position, "its checksum does not match");
+        if (sound_end > piece.begin) {
+            // What was wanted before it is sound, and goes out first.
+            failure_behind_ = std::exchange(failure_, std::nullopt);
+            piece.end = sound_end;
+            piece.state_ = Piece::State::kReady;
+        }
     }
-    piece.state_ = Piece::State::kReady;
 }
 
 void ReplayReader::pop() {

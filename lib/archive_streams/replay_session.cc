@@ -177,7 +177,9 @@ void ReplaySession::fail(ArchiveErrorCode code, const std::string& why) {
 }
 
 void ReplaySession::fail_damaged(const std::string& why) {
-    damage_ = Damage{init_.recording_id, position_, position_ + wire::kDataHeaderLength, "it " + why};
+    // No checksum says where the next frame is, but each term begins with one.
+    const std::int64_t next_term = (position_ / init_.shape.term_length + 1) * init_.shape.term_length;
+    damage_ = Damage{init_.recording_id, position_, next_term, "it " + why};
     fail(ArchiveErrorCode::kGeneric, "position " + std::to_string(position_) + " " + why +
                                          ": the segment is damaged; see `fulmar archive verify`");
 }

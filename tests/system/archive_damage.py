@@ -98,6 +98,40 @@ class ArchiveDamage(ArchiveTest):
         self.assertNotIn('damage', self.lines('list', recording)[0])
         self.assertEqual(self.verb('replay', recording).stdout, numbers(1, begin // FRAME))
 
+    def topic_of_small_blocks(self, count):
+        """Each message is a block of its own."""
+        self.archive('archive', None, '--topic', 't')
+        writer = self.start([FULMAR, 'pub', '--dir', self.dir, '--topic', 't'], stdin=-1)
+        reader = self.start([FULMAR, 'sub', '--dir', self.dir, '--topic', 't', '--from', 'beginning', '--count', count])
+        for number in range(1, count + 1):
+            writer.send(f'{number}\n')
+            reader.await_line(str(number))
+        writer.child.stdin.close()
+        self.assertEqual((writer.wait(), reader.wait()), (0, 0))
+
+    def test_a_topics_replay_goes_on_at_the_next_sound_block_and_fails_at_its_end(self):
+        self.topic_of_small_blocks(30)
+        for number in 10, 11, 12:
+            self.flip('0-0.rec', (number - 1) * FRAME + 32)
+        replay = self.verb('replay', '--topic', 't', status=1)
+        self.assertEqual(replay.stdout, numbers(1, 9) + numbers(13, 30))
+        self.assertEqual(replay.stderr.count('are missing'), 1, replay.stderr)
+        self.assertIn(f'lacks {3 * FRAME} bytes', replay.stderr.splitlines()[-1])
+        self.assertIn({'messages': 27, 'pass': False}, self.lines('replay', '--topic', 't', status=1))
+        self.assertEqual(self.verb('replay', '--topic', 't', '--count', '9').stdout, numbers(1, 9))
+        self.refused('replay', '0', words=[f'positions {9 * FRAME} to {12 * FRAME} '])
+        self.assertEqual(self.verb('replay', '0', '--from', str(12 * FRAME)).stdout, numbers(13, 30))
+
+    def test_without_checksums_a_topics_replay_goes_on_at_the_next_term(self):
+        self.archive('archive', None, '--topics', 't.channel=aeron:ipc?term-length=64k')
+        writer = self.start([FULMAR, 'pub', '--dir', self.dir, '--topic', 't'], stdin=-1)
+        writer.send(numbers(1, 2000))
+        writer.child.stdin.close()
+        self.assertEqual(writer.wait(), 0)
+        os.remove(f'{self.scratch}/archive/0-0.crc')
+        self.flip('0-0.rec', 10 * FRAME + 8)  # the frame's offset in its term
+        self.assertEqual(self.verb('replay', '--topic', 't', status=1).stdout, numbers(1, 10) + numbers(1025, 2000))
+
     def test_what_was_damaged_while_no_archive_ran_is_named_by_the_list(self):
         archive = self.archive()
         self.verb('record', 'aeron:ipc', '1001', '--detach')

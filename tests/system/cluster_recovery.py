@@ -2,6 +2,7 @@
 with a lost disk are refused. A cluster with the durability `memory` goes on in the same way after a restart."""
 import json
 import os
+import re
 import shutil
 import time
 
@@ -82,6 +83,17 @@ class ClusterRecovery(ClusterTest):
         self.take_in(2)
         self.assertEqual(self.count(2, 10), list(range(111, 121)))
         self.assertEqual(len(self.assert_equal_states()), 3)
+
+    def test_a_log_of_small_blocks_takes_few_reads(self):
+        self.start_all(services=SERVICES)
+        leader = self.leader()
+        self.count(leader, 1000)
+        for member in MEMBERS:
+            self.nodes[member].stop()
+        # A shell's counts include those of its children.
+        shell = run(['sh', '-c', '"$@" && cat /proc/$$/io', 'sh', FULMAR, 'cluster', 'recover', self.directory(leader)])
+        self.assertEqual(shell.returncode, 0, shell.output())
+        self.assertLess(int(re.search(r'syscr: (\d+)', shell.stdout)[1]), 200)
 
     def test_keeps_another_member(self):
         self.lose_all_but(1)

@@ -46,7 +46,8 @@ Status read_member_order(
             .shape = shape,
             .session_id = survivor.log.session_id,
             .start_position = survivor.log.start_position,
-            .position = survivor.snapshot},
+            .position = survivor.snapshot,
+            .read_length = 1 << 20},
         survivor.ring, survivor.log_end,
         {.take =
                 [&](std::span<const std::byte> message, std::int64_t begin) {

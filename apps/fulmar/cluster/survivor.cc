@@ -149,7 +149,8 @@ Status read_surviving_log(
             .shape = shape,
             .session_id = log.session_id,
             .start_position = log.start_position,
-            .position = survivor.snapshot},
+            .position = survivor.snapshot,
+            .read_length = 1 << 20},
         survivor, end);
     storage.run(scan);
     if (scan.error()) {
