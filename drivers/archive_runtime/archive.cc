@@ -167,6 +167,7 @@ class RunningArchive final : public Archive {
 Status RunningArchive::start() {
     FULMAR_TRY(topics, topics_of(options_));
     options_.server.topics = std::move(topics);
+    options_.server.has_own_driver = options_.attach_to.empty();
     listener_ = std::move(options_.server.on_error);
     options_.server.on_error = [this](const Error& error) { on_error(error); };
     std::error_code unknown;

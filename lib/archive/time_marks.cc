@@ -11,12 +11,6 @@ using Op = port::StorageRequest::Op;
 
 constexpr std::string_view kMarksSuffix = ".time";
 
-std::optional<TimeMark> decode_mark(const MarkBytes& bytes, std::int64_t base, std::uint64_t slot) {
-    const TimeMark mark{base::load_le<std::int64_t>(bytes.data(), 0),
-        base::load_le<std::int64_t>(bytes.data(), 8), base::load_le<std::uint32_t>(bytes.data(), 16)};
-    return encode(mark, base, slot) == bytes ? std::optional(mark) : std::nullopt;
-}
-
 std::int64_t base_within(const MarkSearch::Subject& subject, std::int64_t position) {
     return segment_base(
         subject.start_position, position, subject.shape.term_length, subject.shape.segment_length);
@@ -47,6 +41,12 @@ MarkBytes encode(const TimeMark& mark, std::int64_t base, std::uint64_t slot) {
     base::store_le(bytes.data(), 16, mark.number);
     base::store_le(bytes.data(), kChecked, crc32c(std::span(bytes).first(kChecked), crc32c(place)));
     return bytes;
+}
+
+std::optional<TimeMark> decode_mark(const MarkBytes& bytes, std::int64_t base, std::uint64_t slot) {
+    const TimeMark mark{base::load_le<std::int64_t>(bytes.data(), 0),
+        base::load_le<std::int64_t>(bytes.data(), 8), base::load_le<std::uint32_t>(bytes.data(), 16)};
+    return encode(mark, base, slot) == bytes ? std::optional(mark) : std::nullopt;
 }
 
 MarkSearch::MarkSearch(StorageHub& hub, const Subject& subject)

@@ -31,6 +31,8 @@ using MarkBytes = std::array<std::byte, 24>;
 [[nodiscard]] std::string marks_name(std::int64_t recording_id, std::int64_t base);
 [[nodiscard]] std::optional<SegmentName> parse_marks_name(std::string_view name);
 [[nodiscard]] MarkBytes encode(const TimeMark& mark, std::int64_t base, std::uint64_t slot);
+[[nodiscard]] std::optional<TimeMark> decode_mark(
+    const MarkBytes& bytes, std::int64_t base, std::uint64_t slot);
 
 /// Finds the marks on both sides of a time. It never fails: where a mark cannot be read, it looks earlier.
 class MarkSearch final : public StorageTask {

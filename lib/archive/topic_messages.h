@@ -8,7 +8,7 @@
 
 namespace fulmar::archive {
 
-struct TopicSchema : sbe::Schema<"fulmar.archive.topics", 7181, 0> {};
+struct TopicSchema : sbe::Schema<"fulmar.archive.topics", 7181, 1> {};
 
 /// An archive that knows this schema gives this as its protocol's version. Aeron's clients ignore the patch.
 inline constexpr std::int32_t kTopicsProtocolVersion = kControlProtocolVersion | 100;
@@ -20,6 +20,18 @@ inline constexpr std::int32_t kTopicsProtocolVersion = kControlProtocolVersion |
 inline constexpr std::size_t kOpenRunsMax = 64;
 inline constexpr std::size_t kNextRunsMax = 6;
 inline constexpr std::size_t kTopicChannelMax = 512;
+
+/// Returns how many slices fit an answer beside so many runs.
+[[nodiscard]] constexpr std::size_t slices_max(std::size_t runs) {
+    return 4 + 6 * (kOpenRunsMax + kNextRunsMax - runs);
+}
+
+/// A writer by name takes its id as the initial term id, and this as the session id. So the archive knows
+/// each stream that can be sent again, also after a restart.
+[[nodiscard]] constexpr std::int32_t writer_session_id(std::uint64_t topic_id, std::int32_t writer_id) {
+    return static_cast<std::int32_t>(
+        ((topic_id ^ static_cast<std::uint32_t>(writer_id)) * 0x9e37'79b9'7f4a'7c15) >> 32);
+}
 
 enum class TopicPurpose : std::uint8_t {
     kList,  ///< The answer is about the first topic whose name comes after the given one.
@@ -33,18 +45,24 @@ enum class RunState : std::uint8_t {
     kWhole,      ///< It has ended with its stream.
     kBrokenOff,
     kContinued,
+    kOutage,  ///< It has no recording, and stands for what was published while the archive was away.
 };
 
 /// Asks about a topic, and about the given runs and those from `nextRun` on. With a `topicId` of 0, the
 /// archive chooses the runs and their positions for a start at `timeNs`. While the topic has `seenVersion`,
 /// the archive holds the answer for a second, or until `awaitedRun` is recorded up to `awaitedPosition`. A
 /// session's next request replaces one that is held.
+/// witness: that of the run before `nextRun`, or 0.  slicesRun: the run whose slices from `slicesFrom` on are
+/// wanted, or -1.  writerId: see writer_session_id().
 struct TopicRequest
     : sbe::Message<TopicSchema, "TopicRequest", 1, ControlSessionId, CorrelationId,
           sbe::Field<"topicId", 3, std::uint64_t>, sbe::Field<"timeNs", 4, std::int64_t>,
           sbe::Field<"nextRun", 5, std::int64_t>, sbe::Field<"seenVersion", 6, std::int64_t>,
           sbe::Field<"awaitedRun", 7, std::int64_t>, sbe::Field<"awaitedPosition", 8, std::int64_t>,
-          sbe::Field<"purpose", 9, std::uint8_t>,
+          sbe::Field<"purpose", 9, std::uint8_t>, sbe::Field<"witness", 13, std::uint32_t, sbe::Since<1>>,
+          sbe::Field<"slicesRun", 14, std::int64_t, sbe::Since<1>>,
+          sbe::Field<"slicesFrom", 15, std::int64_t, sbe::Since<1>>,
+          sbe::Field<"writerId", 16, std::int32_t, sbe::Since<1>>,
           sbe::Group<"runs", 10, sbe::Field<"number", 11, std::int64_t>>,
           sbe::Data<"name", 12, sbe::VarAscii>> {};
 
@@ -58,6 +76,12 @@ struct TopicAnswer
           sbe::Field<"gaps", 11, std::int64_t>, sbe::Field<"streamId", 12, std::int32_t>,
           sbe::Field<"isRemote", 13, std::uint8_t>, sbe::Field<"isRecorded", 14, std::uint8_t>,
           sbe::Field<"isTimePurged", 15, std::uint8_t>, sbe::Field<"lacksMarks", 16, std::uint8_t>,
+          sbe::Field<"witness", 35, std::uint32_t, sbe::Since<1>>,
+          sbe::Field<"nowMs", 36, std::int64_t, sbe::Since<1>>,
+          sbe::Field<"heldNs", 37, std::int64_t, sbe::Since<1>>,
+          sbe::Field<"writerId", 38, std::int32_t, sbe::Since<1>>,
+          sbe::Field<"resendStreamId", 39, std::int32_t, sbe::Since<1>>,
+          sbe::Field<"resendUntil", 40, std::int64_t, sbe::Since<1>>,
           sbe::Group<"runs", 17, sbe::Field<"number", 18, std::int64_t>,
               sbe::Field<"recordingId", 19, std::int64_t>, sbe::Field<"entry", 20, std::int64_t>,
               sbe::Field<"join", 21, std::int64_t>, sbe::Field<"start", 22, std::int64_t>,
@@ -66,7 +90,8 @@ struct TopicAnswer
               sbe::Field<"successor", 27, std::int64_t>, sbe::Field<"sessionId", 28, std::int32_t>,
               sbe::Field<"initialTermId", 29, std::int32_t>, sbe::Field<"state", 30, std::uint8_t>,
               sbe::Field<"damageFrom", 31, std::int64_t>, sbe::Field<"damageTo", 32, std::int64_t>>,
-          sbe::Data<"name", 33, sbe::VarAscii>, sbe::Data<"channel", 34, sbe::VarAscii>> {};
+          sbe::Data<"name", 33, sbe::VarAscii>, sbe::Data<"channel", 34, sbe::VarAscii>,
+          sbe::Data<"slices", 41, sbe::VarBytes, sbe::Since<1>>> {};
 
 /// Asks where a replay from this time begins. The ControlResponse has -1 for a recording without marks.
 struct TimeRequest : sbe::Message<TopicSchema, "TimeRequest", 3, ControlSessionId, CorrelationId, RecordingId,

@@ -5,8 +5,10 @@
 #include <algorithm>
 #include <cstdint>
 #include <map>
+#include <vector>
 
 #include "archive/topic_messages.h"
+#include "base/bytes.h"
 #include "fulmar/archive/topic_summary.h"
 #include "fulmar/sbe/decoder.h"
 #include "fulmar/sbe/encoder.h"
@@ -28,11 +30,37 @@ struct RunFacts {
     std::int32_t session_id = 0;
     std::int32_t initial_term_id = 0;
     RunState state = RunState::kOpen;
-    /// A replay has last found damage in this range. Its end is the start of a term.
+    /// A replay has last found damage in this range. A replay can begin at its end.
     std::int64_t damage_from = 0;
     std::int64_t damage_to = 0;
 
     [[nodiscard]] bool is_open() const { return state == RunState::kOpen; }
+    [[nodiscard]] bool is_same_stream(const RunFacts& other) const {
+        return session_id == other.session_id && initial_term_id == other.initial_term_id;
+    }
+    /// Tells it from a run that gets its number after a restore. It is never 0.
+    [[nodiscard]] std::uint32_t witness() const {
+        const std::uint64_t ids =
+            static_cast<std::uint64_t>(session_id) << 32 ^ static_cast<std::uint32_t>(initial_term_id);
+        return static_cast<std::uint32_t>(
+                   writer_session_id(ids * 31 + static_cast<std::uint64_t>(began_ms), 0)) |
+               1;
+    }
+};
+
+/// A part of a run that begins where the one before it ends. All of it has arrived within kSliceMsMax.
+struct Slice {
+    std::int64_t until = 0;
+    std::int64_t earliest_ms = 0;
+
+    bool operator==(const Slice&) const = default;
+};
+inline constexpr std::int64_t kSliceMsMax = 900;
+
+/// The archive lacks the end of a writer's stream up to `until`, and waits for it on another stream.
+struct Resend {
+    std::int32_t stream_id = 0;  ///< 0: nothing is missing
+    std::int64_t until = 0;
 };
 
 struct TopicState {
@@ -44,6 +72,14 @@ struct TopicState {
     bool is_time_purged = false;  ///< Retention has deleted messages that may be of the start's time.
     bool lacks_marks = false;     ///< A run begins at its start for that reason.
     std::map<std::int64_t, RunFacts> runs;  ///< by number
+
+    // An archive of release 0.4.0 leaves the rest as it is.
+    std::uint32_t witness = 0;   ///< of the run before `next_run`; 0: there is none, or it is forgotten
+    std::int64_t now_ms = -1;    ///< What lies beyond a run's `taken` arrives no earlier.
+    std::int64_t held_ns = 0;    ///< between the question and `now_ms`
+    std::int32_t writer_id = 0;  ///< for a new writer; 0: the topic's channel leaves it no choice of ids
+    Resend resend{};
+    std::vector<Slice> slices{};
 };
 
 inline void put_topic(sbe::Encoder<TopicAnswer>& to, const TopicState& topic) {
@@ -54,6 +90,10 @@ inline void put_topic(sbe::Encoder<TopicAnswer>& to, const TopicState& topic) {
     to.set<"readers">(summary.readers).set<"gaps">(summary.gaps);
     to.set<"isRemote">(summary.is_remote ? 1 : 0).set<"isRecorded">(summary.is_recorded ? 1 : 0);
     to.set<"isTimePurged">(topic.is_time_purged ? 1 : 0).set<"lacksMarks">(topic.lacks_marks ? 1 : 0);
+    to.set<"witness">(topic.witness).set<"nowMs">(topic.now_ms).set<"heldNs">(topic.held_ns);
+    to.set<"writerId">(topic.writer_id)
+        .set<"resendStreamId">(topic.resend.stream_id)
+        .set<"resendUntil">(topic.resend.until);
     auto runs = to.group<"runs">();
     for (const auto& [number, run] : topic.runs) {
         auto added = runs.add();
@@ -66,6 +106,7 @@ inline void put_topic(sbe::Encoder<TopicAnswer>& to, const TopicState& topic) {
     }
     to.data<"name">(summary.name);
     to.data<"channel">(summary.channel);
+    to.data<"slices">(std::as_bytes(std::span(topic.slices)));
 }
 
 [[nodiscard]] inline TopicState topic_of(const sbe::Decoder<TopicAnswer>& from) {
@@ -94,6 +135,18 @@ inline void put_topic(sbe::Encoder<TopicAnswer>& to, const TopicState& topic) {
             position(run.get<"taken">()), run.get<"beganMs">(), run.get<"latestMs">(), run.get<"successor">(),
             run.get<"sessionId">(), run.get<"initialTermId">(), static_cast<RunState>(run.get<"state">()),
             run.get<"damageFrom">(), run.get<"damageTo">()};
+    }
+    constexpr std::int64_t kTimeMax = INT64_MAX / 4;  // Readers add times too.
+    topic.witness = from.get<"witness">().value_or(0);
+    topic.now_ms = std::clamp<std::int64_t>(from.get<"nowMs">().value_or(-1), -1, kTimeMax);
+    topic.held_ns = std::clamp<std::int64_t>(from.get<"heldNs">().value_or(0), 0, kTimeMax);
+    topic.writer_id = from.get<"writerId">().value_or(0);
+    topic.resend = {
+        from.get<"resendStreamId">().value_or(0), position(from.get<"resendUntil">().value_or(0))};
+    const std::span<const std::byte> slices = from.data<"slices">();
+    for (std::size_t at = 0; at + sizeof(Slice) <= slices.size(); at += sizeof(Slice)) {
+        topic.slices.push_back({position(base::load_le<std::int64_t>(slices.data() + at, 0)),
+            position(base::load_le<std::int64_t>(slices.data() + at, 8))});
     }
     return topic;
 }

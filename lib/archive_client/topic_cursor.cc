@@ -29,9 +29,12 @@ std::string TopicCursor::text() const {
     if (topic_id == 0) {
         return "";
     }
-    std::string text(kPrefix);
+    std::string text = witness != 0 ? "t2-" : "t1-";
     append_hex(text, topic_id, '-');
     append_hex(text, next_run, '-');
+    if (witness != 0) {
+        append_hex(text, witness, '-');
+    }
     for (const auto& [run, position] : positions) {
         append_hex(text, run, '.');
         append_hex(text, position, '-');
@@ -42,20 +45,22 @@ std::string TopicCursor::text() const {
 }
 
 std::optional<TopicCursor> TopicCursor::parse(std::string_view text) {
+    const std::size_t head = text.starts_with("t2-") ? 3 : 2;  // the numbers before the positions
     std::vector<std::int64_t> numbers;
-    for (std::size_t at = kPrefix.size(); at < text.size();) {
+    for (std::size_t at = 3; at < text.size();) {
         std::int64_t& number = numbers.emplace_back(-1);
         const char* end = std::from_chars(text.data() + at, text.data() + text.size(), number, 16).ptr;
-        if (number < 0 || numbers.size() > 2 * archive::kOpenRunsMax + 3) {
+        if (number < 0 || numbers.size() > 2 * archive::kOpenRunsMax + head + 1) {
             return std::nullopt;
         }
         at = static_cast<std::size_t>(end - text.data()) + 1;
     }
-    if (numbers.size() < 3) {
+    if (numbers.size() <= head) {
         return std::nullopt;
     }
-    TopicCursor cursor{static_cast<std::uint64_t>(numbers[0]), numbers[1], {}};
-    for (std::size_t i = 2; i + 2 < numbers.size(); i += 2) {
+    TopicCursor cursor{static_cast<std::uint64_t>(numbers[0]), numbers[1], {},
+        head == 3 ? static_cast<std::uint32_t>(numbers[2]) : 0};
+    for (std::size_t i = head; i + 2 < numbers.size(); i += 2) {
         cursor.positions.emplace_back(numbers[i], numbers[i + 1]);
     }
     return cursor.text() == text ? std::optional(std::move(cursor)) : std::nullopt;

@@ -38,6 +38,8 @@ ArchiveResult<std::int64_t> ask_about_topic(ArchiveClient& archive, const std::s
             request.set<"topicId">(question.topic_id).set<"timeNs">(question.time_ns);
             request.set<"nextRun">(question.next_run).set<"seenVersion">(question.seen_version);
             request.set<"awaitedRun">(question.awaited_run).set<"awaitedPosition">(question.awaited_position);
+            request.set<"witness">(question.witness).set<"writerId">(question.writer_id);
+            request.set<"slicesRun">(question.slices_run).set<"slicesFrom">(question.slices_from);
             auto runs = request.group<"runs">();
             for (const std::int64_t number : question.runs) {
                 runs.add().set<"number">(number);
@@ -102,6 +104,7 @@ ArchiveStatus TopicLink::step(Instant now) {
         const bool is_late = now - asked_at_ > kAnswerAgeMax;
         is_current_ = std::exchange(wants_at_once_, is_late) || !is_late;
         topic_ = *std::exchange(answer_, std::nullopt);
+        answered_at_ = earlier(asked_at_ + nanoseconds(topic_.held_ns), now);
         if (!std::exchange(last_failure_, {}).empty()) {
             last_told_.clear();
         }

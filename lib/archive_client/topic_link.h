@@ -25,6 +25,10 @@ struct TopicQuestion {
     std::int64_t seen_version = -1;
     std::int64_t awaited_run = -1;
     std::int64_t awaited_position = 0;
+    std::uint32_t witness = 0;
+    std::int64_t slices_run = -1;
+    std::int64_t slices_from = 0;
+    std::int32_t writer_id = 0;
 };
 
 /// errors: kClient if the archive is too old, or is Aeron's.
@@ -71,6 +75,8 @@ class TopicLink {
     [[nodiscard]] bool is_local() const { return options_.control_request_channel.starts_with("aeron:ipc"); }
     /// Its id is 0 before the first answer.
     [[nodiscard]] const archive::TopicState& topic() const { return topic_; }
+    /// The archive has made that answer no earlier.
+    [[nodiscard]] Instant answered_at() const { return answered_at_; }
     [[nodiscard]] Client& client() const { return client_; }
     [[nodiscard]] std::string obstacle() const;
     [[nodiscard]] const std::optional<Error>& error() const { return error_; }
@@ -98,6 +104,7 @@ class TopicLink {
     archive::TopicState topic_;
     std::int64_t request_ = -1;
     Instant asked_at_;
+    Instant answered_at_;
     Instant polled_at_ = Instant::never();
     Instant next_attempt_;
     bool must_ask_ = true;

@@ -18,6 +18,8 @@ using archive::RunFacts;
 using archive::RunState;
 
 constexpr std::int64_t kFrameLengthMax = 64 * 1024;
+/// The archive decides sooner whether a stream goes on, unless it waits for a writer to fill a hole.
+constexpr std::int64_t kUndecidedWaitMs = 3000;
 
 bool is_of_run(const Image& image, const RunFacts& run) {
     return image.session_id() == run.session_id && image.initial_term_id() == run.initial_term_id;
@@ -47,6 +49,7 @@ Result<std::unique_ptr<TopicReader>> TopicReading::open(Client& client, std::str
     reading->start_ns_ = start.time_ns;
     reading->topic_id_ = cursor->topic_id;
     reading->next_run_ = cursor->next_run;
+    reading->witness_ = cursor->witness;
     for (const auto& [run, position] : cursor->positions) {
         reading->tracks_.emplace(run, position);
     }
@@ -64,11 +67,24 @@ TopicQuestion TopicReading::question() const {
     for (const auto& [number, track] : tracks_) {
         question.runs.push_back(number);
     }
+    question.witness = witness_;
+    question.slices_run = slices_wanted_.run;
+    question.slices_from = slices_wanted_.from;
     return question;
 }
 
 void TopicReading::on_answer() {
     const archive::TopicState& topic = link_.topic();
+    witness_ = topic.witness;
+    const Place wanted = std::exchange(slices_wanted_, {.run = -1});
+    for (auto& [number, track] : tracks_) {
+        if (number == wanted.run) {
+            track.times.on_slices(topic.slices);
+        }
+        if (const RunFacts* run = merges() ? facts_of(number) : nullptr) {
+            track.times.on_answer(*run, track.read_to, topic.now_ms);
+        }
+    }
     if (std::exchange(topic_id_, topic.id) == 0) {
         next_run_ = topic.next_run;
         for (const auto& [number, run] : topic.runs) {
@@ -118,7 +134,7 @@ void TopicReading::tell(const Gap& gap) const {
 }
 
 void TopicReading::announce(const Track& track, const RunFacts& run, bool has_come) const {
-    if (options_.events.on_publisher) {
+    if (options_.events.on_publisher && run.state != RunState::kOutage) {
         options_.events.on_publisher({run.session_id, has_come, track.read_to});
     }
 }
@@ -169,12 +185,19 @@ void TopicReading::finish(Tracks::iterator entry, const RunFacts& run) {
             track.move_to(run.end);
         }
         track.is_started = false;
+        track.times = {};
         node.key() = run.successor;
         tracks_.erase(run.successor);
         tracks_.insert(std::move(node));
         return;
     }
-    if (run.state != RunState::kWhole && config::is_raw_channel(link_.topic().summary.channel)) {
+    if (run.state == RunState::kOutage) {
+        tell({.cause = GapCause::kOutage,
+            .text = link_.about(
+                "messages of plain publishers may be missing, because the archive did not record for a while before " +
+                base::utc_text(std::clamp<std::int64_t>(run.began_ms, 0, INT64_MAX / 1'000'000) * 1'000'000) +
+                ": a writer by name waits for it")});
+    } else if (run.state != RunState::kWhole && config::is_raw_channel(link_.topic().summary.channel)) {
         tell({GapCause::kNotRecorded, run.session_id, track.position, 0,
             link_.about(
                 std::string("datagrams may be missing, because ") + why_missing(GapCause::kNotRecorded))});
@@ -215,20 +238,84 @@ bool TopicReading::review(Tracks::iterator entry, const RunFacts& run, Instant n
     return false;
 }
 
-/// An ended run comes before later ones. So does an open run that was silent before the other began.
+/// A run that was silent before another began comes first, and so does an earlier one of the same stream. A
+/// reader that does not merge takes each ended run first.
 bool TopicReading::must_wait(const RunFacts& run) const {
-    return std::ranges::any_of(tracks_, [&](const auto& entry) {
+    const std::int64_t now_ms = link_.topic().now_ms;
+    const auto comes_first = [&](const auto& entry) {
         const RunFacts* other = entry.second.is_started ? facts_of(entry.first) : nullptr;
-        return other != nullptr && (!other->is_open() || (other->latest_ms <= run.began_ms &&
-                                                             entry.second.read_to < other->taken));
-    });
+        if (other == nullptr) {
+            return false;
+        }
+        const bool is_unread = entry.second.read_to < other->taken;
+        if (other->is_open()) {
+            return is_unread && other->latest_ms <= run.began_ms;
+        }
+        if (other->is_same_stream(run)) {
+            return true;
+        }
+        if (!is_unread) {
+            return other->state != RunState::kUndecided ||
+                   now_ms - kUndecidedWaitMs < std::min(run.began_ms, run.latest_ms);
+        }
+        return !merges() || other->latest_ms <= run.began_ms;
+    };
+    return std::min({run.began_ms, run.latest_ms, now_ms}) > earliest_ms_ ||
+           std::ranges::any_of(tracks_, comes_first);
+}
+
+bool TopicReading::merges() const {
+    return !options_.is_live && link_.topic().now_ms >= 0 && !FULMAR_PLANTED(kRunsUnmerged);
+}
+
+void TopicReading::merge(Instant now) {
+    const std::int64_t now_ms = link_.topic().now_ms;
+    std::int64_t next_number = 0;
+    const RunFacts* next = next_to_start(next_number);
+    bool may_start =
+        next != nullptr && (tracks_.size() < archive::kOpenRunsMax || tracks_.contains(next_number));
+    std::int64_t second_ms = earliest_ms_ = RunTimes::kNever;
+    for (auto& [number, track] : tracks_) {
+        if (const RunFacts* run = track.is_started ? facts_of(number) : nullptr) {
+            track.earliest_ms = track.times.earliest(*run, track.read_to, now_ms);
+            second_ms = std::clamp(track.earliest_ms, earliest_ms_, second_ms);
+            earliest_ms_ = std::min(earliest_ms_, track.earliest_ms);
+            may_start = may_start && (run->is_open() || !run->is_same_stream(*next));
+        }
+    }
+    // A run that the answer does not have may be of any time.
+    const bool lacks_next = next == nullptr && next_number < link_.topic().run_count;
+    const std::int64_t unstarted_ms = lacks_next  ? INT64_MIN
+                                      : may_start ? std::min({next->began_ms, next->latest_ms, now_ms})
+                                                  : now_ms;
+    const Duration age = now - link_.answered_at();
+    for (auto& [number, track] : tracks_) {
+        const RunFacts* run = track.is_started ? facts_of(number) : nullptr;
+        if (run == nullptr) {
+            continue;
+        }
+        const std::int64_t others_ms =
+            std::min(unstarted_ms, track.earliest_ms == earliest_ms_ ? second_ms : earliest_ms_);
+        track.limit = track.times.limit(*run, others_ms, now_ms + age.ns / 1'000'000);
+        const bool lacks_slices =
+            track.limit <= track.read_to && track.read_to < run->taken && !track.times.has_slices();
+        if (lacks_slices && track.earliest_ms == earliest_ms_ && slices_wanted_.run < 0) {
+            slices_wanted_ = {number, track.read_to};
+            link_.ask_again(true);
+        }
+    }
+}
+
+const RunFacts* TopicReading::next_to_start(std::int64_t& number) const {
+    const auto waiting =
+        std::ranges::find_if(tracks_, [](const auto& entry) { return !entry.second.is_started; });
+    number = waiting != tracks_.end() ? std::min(waiting->first, next_run_) : next_run_;
+    return facts_of(number);
 }
 
 void TopicReading::start_next() {
-    const auto waiting =
-        std::ranges::find_if(tracks_, [](const auto& entry) { return !entry.second.is_started; });
-    const std::int64_t number = waiting != tracks_.end() ? std::min(waiting->first, next_run_) : next_run_;
-    const RunFacts* run = facts_of(number);
+    std::int64_t number = 0;
+    const RunFacts* run = next_to_start(number);
     if (run == nullptr || must_wait(*run)) {
         return;
     }
@@ -238,7 +325,11 @@ void TopicReading::start_next() {
     }
     Track& track = tracks_.try_emplace(number, run->entry).first->second;
     track.is_started = true;
-    next_run_ = std::max(next_run_, number + 1);
+    track.limit = merges() ? 0 : INT64_MAX;
+    if (number >= next_run_) {
+        next_run_ = number + 1;
+        witness_ = link_.topic().now_ms >= 0 ? run->witness() : 0;
+    }
     link_.ask_again(next_run_ < link_.topic().run_count && facts_of(next_run_) == nullptr);
     is_settled_ = false;
     if (!std::exchange(track.is_announced, true)) {
@@ -333,13 +424,13 @@ int TopicReading::read(Tracks::value_type& entry, int frame_limit) {
     at_hand_.run = number;
     const Header::Stream stream{run->session_id, link_.topic().summary.stream_id, run->initial_term_id,
         image->position_bits_to_shift()};
-    const int frames = image->poll(
+    const int frames = image->bounded_poll(
         [this, &stream, &at = track](std::span<const std::byte> frame, const Header& header) {
             if (header.position() > at.resume) {
                 deliver(at, frame, Header(header.frame(), header.frame_length(), header.position(), stream));
             }
         },
-        frame_limit);
+        track.limit, frame_limit);
     track.read_to = std::max(track.read_to, image->position());
     return frames;
 }
@@ -367,10 +458,13 @@ int TopicReading::poll(int frame_limit) {
                 break;
             }
         }
+        merges() ? merge(now) : void();
         start_next();
         if (options_.is_live) {
             join_live();
         }
+    } else if (merges()) {
+        merge(now);
     }
     int frames = 0;
     for (auto& entry : tracks_) {
@@ -407,6 +501,7 @@ bool TopicReading::has_read_its_runs() const {
 void TopicReading::copy_cursor(TopicCursor& to) const {
     to.topic_id = topic_id_;
     to.next_run = next_run_;
+    to.witness = witness_;
     to.positions.clear();
     for (const auto& [number, track] : tracks_) {
         to.positions.emplace_back(number, track.position);
@@ -424,7 +519,7 @@ Result<TopicStart> TopicStart::parse(std::string_view text) {
     if (const auto time = base::parse_utc(text)) {
         return at(*time);
     }
-    if (config::trimmed(text).starts_with(archive_client::TopicCursor::kPrefix)) {
+    if (archive_client::TopicCursor::has_prefix(config::trimmed(text))) {
         return after(std::string(text));
     }
     return fail(ErrorCode::kGeneric,

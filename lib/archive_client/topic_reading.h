@@ -52,7 +52,12 @@ class TopicReading : private TopicLink::User {
     /// Returns whether the set of tracks has changed.
     [[nodiscard]] bool review(Tracks::iterator entry, const archive::RunFacts& run, Instant now);
     void finish(Tracks::iterator entry, const archive::RunFacts& run);
+    /// The run that is to begin next, or null.
+    [[nodiscard]] const archive::RunFacts* next_to_start(std::int64_t& number) const;
     void start_next();
+    [[nodiscard]] bool merges() const;
+    /// Sets the tracks' limits, and asks for what it lacks to raise them.
+    void merge(Instant now);
     [[nodiscard]] bool has_read_its_runs() const;
     [[nodiscard]] bool must_wait(const archive::RunFacts& run) const;
     void pass_gap(Track& track, const archive::RunFacts& run, GapCause cause, std::int64_t until);
@@ -75,7 +80,10 @@ class TopicReading : private TopicLink::User {
     std::uint64_t topic_id_ = 0;
     std::int64_t start_ns_ = 0;
     std::int64_t next_run_ = 0;
+    std::uint32_t witness_ = 0;
     Tracks tracks_;
+    std::int64_t earliest_ms_ = INT64_MAX;  // of the started tracks' unread messages
+    Place slices_wanted_{.run = -1};
     Place at_hand_;
     client::Requested<Subscription> live_;
     std::string live_channel_;

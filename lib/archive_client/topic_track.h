@@ -9,6 +9,7 @@
 
 #include "archive/topic_state.h"
 #include "archive_client/topic_link.h"
+#include "archive_client/topic_merge.h"
 #include "client/requested.h"
 #include "fulmar/fragment_assembler.h"
 
@@ -29,6 +30,9 @@ struct Track {
     client::MessageBuilders::Builder message;
     bool is_started = false;
     bool is_announced = false;
+    RunTimes times;
+    std::int64_t earliest_ms = 0;    ///< of its unread messages
+    std::int64_t limit = INT64_MAX;  ///< Other runs come before what lies beyond.
 
     // The replay.
     std::int64_t request = -1;

@@ -1,15 +1,18 @@
 #include "archive_client/topic_writing.h"
 
+#include "base/assert.h"
 #include "base/looks.h"
 #include "client/inherited.h"
 #include "client/offer_again.h"
-#include "config/channel_uri.h"
+#include "wire/frame.h"
 
 namespace fulmar::archive_client {
 namespace {
 
 /// A new writer waits so long for its run, so that its first offer succeeds.
 constexpr Duration kFirstRunWait = seconds(1);
+/// The copies of so many bytes still fit a core's cache.
+constexpr std::int64_t kConfirmationLength = 256 << 10;
 
 }  // namespace
 
@@ -18,8 +21,11 @@ TopicWriting::TopicWriting(
     : link_(client, std::move(name), options.archive, std::move(connect), options.on_error, *this) {}
 
 TopicQuestion TopicWriting::question() const {
-    TopicQuestion question{
-        .purpose = archive::TopicPurpose::kWrite, .topic_id = link_.topic().id, .next_run = next_run_};
+    TopicQuestion question{.purpose = archive::TopicPurpose::kWrite,
+        .topic_id = link_.topic().id,
+        .next_run = next_run_,
+        .witness = witness_,
+        .writer_id = id_};
     if (open_run_) {
         question.runs = {*open_run_};
         question.awaited_run = awaited_ > durable_ ? *open_run_ : -1;
@@ -46,6 +52,10 @@ Status TopicWriting::publish() {
         if (!topic.is_remote && uri.media() == config::Media::kUdp && !uri.find("ssc")) {
             uri.set("ssc", "true");  // The archive's spy is subscriber enough.
         }
+        id_ = link_.topic().writer_id;
+        if (id_ != 0) {
+            set_ids(uri, 0);
+        }
         if (!topic.is_remote && !link_.is_local()) {
             link_.tell(
                 "its archive records only publishers on its own driver, unless the topic has `remote = true`");
@@ -68,6 +78,59 @@ void TopicWriting::follow(const archive::RunFacts& run) {
         link_.tell(text);
     }
     durable_ = std::max(durable_, run.end);
+    unconfirmed_.confirm(durable_);
+}
+
+void TopicWriting::set_ids(config::ChannelUri& uri, std::int64_t position) const {
+    const std::int64_t term_length = publication_ != nullptr ? publication_->term_length() : INT64_MAX;
+    uri.set("session-id", std::to_string(archive::writer_session_id(link_.topic().id, id_)));
+    uri.set("init-term-id", std::to_string(id_));
+    uri.set("term-id", std::to_string(static_cast<std::int32_t>(id_ + position / term_length)));
+    uri.set("term-offset", std::to_string(position % term_length));
+}
+
+Status TopicWriting::begin_resend(const archive::Resend& wanted) {
+    resending_ = {};
+    resend_ = wanted;
+    if (wanted.stream_id == 0) {
+        return Done{};
+    }
+    // The same lengths give each message its former position.
+    FULMAR_TRY(uri, config::ChannelUri::parse(link_.topic().summary.is_remote ? channel_ : "aeron:ipc"));
+    uri.set("term-length", std::to_string(publication_->term_length()));
+    uri.set("mtu", std::to_string(publication_->max_payload_length() + wire::kDataHeaderLength));
+    const auto first = unconfirmed_.after(durable_);
+    set_ids(uri, std::min(first ? first->begin : offered_, wanted.until));
+    return resending_.ask(link_.client(), uri.text(), wanted.stream_id);
+}
+
+void TopicWriting::resend() {
+    if (const Status looked = resending_.look(); !looked) {
+        return link_.end({looked.error().code,
+            "it cannot send again what the archive has lost: " + looked.error().message});
+    }
+    while (resending_ != nullptr && resending_->position() < resend_.until) {
+        const auto message = unconfirmed_.after(resending_->position());
+        const OfferResult result =
+            message ? client::offer_again([&] { return resending_->offer(message->bytes); })
+                    : OfferResult(OfferResult::kClosed);
+        if (!result) {
+            return;
+        }
+        FULMAR_ASSERT(result.position() == message->end, "a message that is sent again keeps its position");
+    }
+}
+
+void TopicWriting::await_durable() {
+    if (awaited_ <= durable_ && offered_ > durable_) {
+        awaited_ = offered_;
+        link_.ask_again(false);
+    }
+}
+
+void TopicWriting::on_lost() {
+    is_followed_ = false;
+    (void)begin_resend({});
 }
 
 void TopicWriting::on_answer() {
@@ -78,12 +141,15 @@ void TopicWriting::on_answer() {
     // The publication's first run may be in this answer, so no run is passed before its ids are known.
     if (publication_ == nullptr) {
         next_run_ = std::exchange(has_next_run_, true) ? next_run_ : topic.next_run;
+        witness_ = next_run_ == topic.next_run ? topic.witness : witness_;
         return;
     }
     open_run_.reset();
     is_followed_ = true;
     next_run_ = std::max(next_run_, topic.next_run);
+    witness_ = next_run_ == topic.next_run ? topic.witness : 0;
     for (const auto& [number, run] : topic.runs) {
+        witness_ = number >= next_run_ ? run.witness() : witness_;
         next_run_ = std::max(next_run_, number + 1);
         if (run.session_id == publication_->session_id() &&
             run.initial_term_id == publication_->initial_term_id()) {
@@ -93,6 +159,12 @@ void TopicWriting::on_answer() {
     }
     if (open_run_ || !topic.summary.is_recorded) {
         ready_at_ = {};
+    }
+    // Runs that it has not seen yet may have more of its stream.
+    if (topic.resend.stream_id != resend_.stream_id && next_run_ >= topic.run_count) {
+        if (const Status begun = begin_resend(topic.resend); !begun) {
+            return link_.end(begun.error());
+        }
     }
     link_.ask_again(next_run_ < topic.run_count);
 }
@@ -107,6 +179,9 @@ void TopicWriting::poll() {
         }
     }
     link_.poll(link_.client().now());
+    if (resend_.stream_id != 0 && !link_.error()) {
+        resend();
+    }
 }
 
 }  // namespace fulmar::archive_client
@@ -121,15 +196,25 @@ TopicWriter::~TopicWriter() {
 
 OfferResult TopicWriter::offer(std::span<const std::byte> message) {
     archive_client::TopicWriting& own = *writing_;
-    if (!own.open_run_ || own.link_.has_news()) [[unlikely]] {
+    if (!own.open_run_ || own.link_.has_news() || own.resend_.stream_id != 0) [[unlikely]] {
         own.poll();
         if (!own.is_recorded() || error()) {
             return OfferResult(error() ? OfferResult::kClosed : OfferResult::kNotConnected);
         }
     }
+    if (own.id_ != 0 && own.offered_ - own.durable_ >= archive_client::kConfirmationLength) {
+        own.await_durable();
+        if (own.offered_ - own.durable_ >= archive_client::Unconfirmed::kLengthMax) {
+            own.poll();
+            return OfferResult(OfferResult::kBackPressured);
+        }
+    }
     const OfferResult result = client::offer_again([&] { return own.publication_->offer(message); });
     if (result) [[likely]] {
         own.offered_ = result.position();
+        if (own.id_ != 0) {
+            own.unconfirmed_.add(message, own.offered_);
+        }
     } else {
         own.poll();
     }
@@ -138,10 +223,7 @@ OfferResult TopicWriter::offer(std::span<const std::byte> message) {
 
 Result<bool> TopicWriter::poll_flush() {
     archive_client::TopicWriting& own = *writing_;
-    if (own.awaited_ <= own.durable_ && own.offered_ > own.durable_) {
-        own.awaited_ = own.offered_;
-        own.link_.ask_again(false);
-    }
+    own.await_durable();
     own.poll();
     if (own.loss_) {
         return Unexpected{*std::exchange(own.loss_, std::nullopt)};
@@ -158,8 +240,10 @@ void TopicWriter::poll() {
 
 Instant TopicWriter::next_due(Instant now) const {
     const archive_client::TopicLink& link = writing_->link_;
-    return link.is_connecting() ? now + milliseconds(2)
-                                : base::next_look(now, link.is_steady() || !link.has_session());
+    return link.is_connecting()
+               ? now + milliseconds(2)
+               : base::next_look(
+                     now, (link.is_steady() && writing_->resend_.stream_id == 0) || !link.has_session());
 }
 
 bool TopicWriter::is_ready() const {

@@ -1,4 +1,5 @@
-/// The core of a TopicWriter. It publishes on the topic's channel, and follows the runs of its own stream.
+/// The core of a TopicWriter. It publishes on the topic's channel, and follows the runs of its own stream. It
+/// sends again what the archive has lost (archive_server/topic_resends.h).
 /// threads: one.
 #pragma once
 
@@ -7,7 +8,9 @@
 #include <vector>
 
 #include "archive_client/topic_link.h"
+#include "archive_client/topic_unconfirmed.h"
 #include "client/requested.h"
+#include "config/channel_uri.h"
 #include "fulmar/topic.h"
 
 namespace fulmar::archive_client {
@@ -24,11 +27,17 @@ class TopicWriting : private TopicLink::User {
 
     [[nodiscard]] TopicQuestion question() const override;
     void on_answer() override;
-    void on_lost() override { is_followed_ = false; }
+    void on_lost() override;
 
     void poll();
     [[nodiscard]] Status publish();
     void follow(const archive::RunFacts& run);
+    /// Makes a publication on the channel continue this writer's stream at the position.
+    void set_ids(config::ChannelUri& uri, std::int64_t position) const;
+    [[nodiscard]] Status begin_resend(const archive::Resend& wanted);
+    void resend();
+    /// Asks the archive to answer when all that was offered is durable, unless it has such a question.
+    void await_durable();
     /// An old answer counts too, so that a seldom offer succeeds. A flush tells what that has lost.
     [[nodiscard]] bool is_recorded() const { return open_run_ && is_followed_; }
 
@@ -36,7 +45,12 @@ class TopicWriting : private TopicLink::User {
     client::Requested<ExclusivePublication> publication_;
     std::string channel_;
     std::int32_t stream_id_ = 0;
+    std::int32_t id_ = 0;  // 0: The archive cannot take messages again, so none are kept.
+    Unconfirmed unconfirmed_;
+    archive::Resend resend_;
+    client::Requested<ExclusivePublication> resending_;
     std::int64_t next_run_ = 0;
+    std::uint32_t witness_ = 0;
     bool has_next_run_ = false;
     bool is_followed_ = false;  // This session has brought an answer.
     std::optional<std::int64_t> open_run_;

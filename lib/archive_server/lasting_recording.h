@@ -27,10 +27,12 @@ class LastingRecording : public Recordings::Owner {
 
     [[nodiscard]] const std::optional<StreamNote>& wanted() const { return wanted_; }
     [[nodiscard]] bool is_recording() const { return is_recording_; }
+    /// An attempt to record has failed a moment ago.
+    [[nodiscard]] bool is_troubled() const { return !is_recording_ && context_.now < troubled_until_; }
     /// Returns whether a subscriber still refers to it.
     [[nodiscard]] bool is_in_use() const;
 
-    void on_failure() final { has_failed_ = true; }
+    void on_failure() override { has_failed_ = true; }
 
   protected:
     ~LastingRecording() = default;

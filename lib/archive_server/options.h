@@ -59,8 +59,10 @@ struct ServerOptions {
     std::int32_t max_topic_replays = 4096;
     /// They have passed check_topics().
     std::vector<TopicSettings> topics;
-    /// The least role that may write to a topic over a sealed link. Without one, every role may.
+    /// The least role that may write to a topic over an encrypted link. Without it, every role may.
     std::optional<LinkRole> topic_writer_role;
+    /// Its driver ends with it, so nobody can publish there while the archive is away.
+    bool has_own_driver = false;
 
     /// For a control session to become active, a replay to find its subscriber, a response to be taken.
     Duration connect_timeout = seconds(5);

@@ -149,6 +149,8 @@ ArchiveResult<std::int64_t> Recordings::begin(Asker asker, const StartRequest& r
         return fail(ArchiveErrorCode::kGeneric, asked.error().message);
     }
     subscriber.id = subscriber.subscription.registration_id();
+    by_id_.emplace(subscriber.id, &subscriber);
+    are_subscribers_idle_ = false;
     return subscriber.id;
 }
 
@@ -169,12 +171,8 @@ void Recordings::forget(const Image& image) {
 }
 
 Recordings::Subscriber* Recordings::find_subscriber(std::int64_t id) {
-    for (Subscriber& subscriber : subscribers_) {
-        if (subscriber.id == id && !subscriber.is_stopping) {
-            return &subscriber;
-        }
-    }
-    return nullptr;
+    const auto found = by_id_.find(id);
+    return found != by_id_.end() ? found->second : nullptr;
 }
 
 void Recordings::stop(Asker asker, const Rights& rights, std::string_view channel, std::int32_t stream_id) {
@@ -258,6 +256,8 @@ void Recordings::stop_all() {
 
 void Recordings::stop(Subscriber& subscriber) {
     subscriber.is_stopping = true;
+    by_id_.erase(subscriber.id);
+    are_subscribers_idle_ = false;
     std::erase_if(arrivals_, [&](const Arrival& arrival) { return arrival.subscriber == &subscriber; });
     for (auto& [id, active] : active_) {
         if (active->subscriber == &subscriber) {
@@ -288,7 +288,7 @@ bool Recordings::must_wait(const Arrival& arrival) const {
 
 int Recordings::poll() {
     // A subscription's answer goes before what comes of its images.
-    int work = recorder_.commands.flush() + poll_subscribers();
+    int work = recorder_.commands.flush() + (are_subscribers_idle_ ? 0 : poll_subscribers());
     const auto next_arrival = [this] {
         return std::ranges::find_if(arrivals_, [this](const Arrival& each) { return !must_wait(each); });
     };
@@ -310,6 +310,7 @@ int Recordings::poll() {
     for (const std::int64_t id : gone_) {
         active_.erase(id);
     }
+    are_subscribers_idle_ = are_subscribers_idle_ && work == 0;
     return work;
 }
 
@@ -394,11 +395,15 @@ void Recordings::answer_stop(const Subscriber& subscriber) {
 
 int Recordings::poll_subscribers() {
     int work = 0;
+    are_subscribers_idle_ = true;
     for (auto it = subscribers_.begin(); it != subscribers_.end();) {
         Subscriber& subscriber = *it;
+        are_subscribers_idle_ = are_subscribers_idle_ && subscriber.subscription != nullptr &&
+                                subscriber.let_pass.empty() && !subscriber.is_stopping;
         if (subscriber.subscription == nullptr) {
             if (!await_subscription(subscriber)) {
                 answer_stop(subscriber);
+                by_id_.erase(subscriber.id);
                 it = subscribers_.erase(it);
                 ++work;
                 continue;
@@ -428,6 +433,16 @@ int Recordings::poll_subscribers() {
 bool Recordings::is_ending(std::int64_t recording_id) const {
     const auto found = active_.find(recording_id);
     return found != active_.end() && found->second->state == Active::State::kEnding;
+}
+
+bool Recordings::has_publisher(std::int64_t recording_id) const {
+    return has_image(recording_id) && active_.at(recording_id)->image->end_of_stream_position() == INT64_MAX;
+}
+
+void Recordings::renew(std::int64_t recording_id) {
+    if (has_image(recording_id) && !active_.at(recording_id)->is_stopping) {
+        stop(*active_.at(recording_id));
+    }
 }
 
 std::shared_ptr<const LivePosition> Recordings::progress(std::int64_t recording_id) const {

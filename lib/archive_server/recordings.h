@@ -118,6 +118,10 @@ class Recordings {
         const auto found = active_.find(recording_id);
         return found != active_.end() && found->second->image != nullptr;
     }
+    /// It is active, and its publisher has not closed the stream.
+    [[nodiscard]] bool has_publisher(std::int64_t recording_id) const;
+    /// Ends a running recording. Its stream goes on in a new one, and loses nothing.
+    void renew(std::int64_t recording_id);
     [[nodiscard]] std::size_t active_count() const { return active_.size(); }
     /// Null when the recording is not active.
     [[nodiscard]] std::shared_ptr<const LivePosition> progress(std::int64_t recording_id) const;
@@ -205,6 +209,8 @@ class Recordings {
     ServerContext& context_;
     Recorder& recorder_;
     std::list<Subscriber> subscribers_;
+    std::unordered_map<std::int64_t, Subscriber*> by_id_;  // those that do not stop
+    bool are_subscribers_idle_ = false;                    // None has had anything to do since the last poll.
     std::unordered_map<std::int64_t, std::unique_ptr<Active>> active_;
     std::deque<Arrival> arrivals_;
     std::unordered_map<std::int64_t, std::vector<Signal>> kept_stops_;  // by subscription

@@ -2,151 +2,12 @@
 #include <algorithm>
 
 #include "archive_server/requests.h"
+#include "archive_server/topic_answering.h"
+#include "base/plant.h"
 #include "config/text.h"
 
 namespace fulmar::archive {
 namespace {
-
-constexpr Duration kAnswerHeld = seconds(1);
-
-class TopicAnswering final : public Listing {
-  public:
-    TopicAnswering(Topic& topic, TimeLookups& times, const sbe::Decoder<TopicRequest>& request, Instant now)
-        : topic_(topic),
-          times_(times),
-          correlation_id_(request.get<"correlationId">()),
-          time_ns_(request.get<"timeNs">()),
-          seen_version_(request.get<"seenVersion">()),
-          awaited_run_(request.get<"awaitedRun">()),
-          awaited_position_(request.get<"awaitedPosition">()),
-          held_until_(now + kAnswerHeld),
-          is_listing_(static_cast<TopicPurpose>(request.get<"purpose">()) == TopicPurpose::kList),
-          must_choose_(request.get<"topicId">() == 0) {
-        state_.next_run = request.get<"nextRun">();
-        for (const auto& run : request.group<"runs">()) {
-            if (asked_.size() < kOpenRunsMax) {
-                asked_.push_back(run.get<"number">());
-            }
-        }
-    }
-
-    bool poll(Responder& responder, Instant now) override {
-        if (must_choose_ && (time_ns_ == INT64_MAX || times_.has_come(time_ns_))) {
-            must_choose_ = false;
-            choose_runs();
-        }
-        if (must_choose_ || !find_entries() ||
-            (topic_.version() == seen_version_ && now < held_until_ && !is_awaited())) {
-            return false;
-        }
-        complete();
-        responder.send<TopicAnswer>(
-            [this](sbe::Encoder<TopicAnswer>& answer) {
-                put_topic(answer.set<"correlationId">(correlation_id_), state_);
-            },
-            now);
-        return true;
-    }
-
-  private:
-    /// A start passes all runs that began before its time, or that retention has touched. It enters those of
-    /// them that may have later messages.
-    void choose_runs() {
-        const std::int64_t time_ms = time_ns_ / 1'000'000;
-        state_.next_run = topic_.run_count();
-        std::int64_t first_end_ms = INT64_MAX;  // of the runs that are kept
-        for (const auto& [number, run] : topic_.runs()) {
-            if (!run.is_deleted && !run.is_open() && run.end > run.start) {
-                first_end_ms = std::min(first_end_ms, run.latest_ms);
-            }
-            if (number < topic_.run_count() && (run.is_deleted || run.start > run.join)) {
-                // An operator has purged a run that came after one that is kept.
-                state_.is_time_purged |=
-                    run.end > run.join && run.began_ms > first_end_ms && time_ns_ == INT64_MIN;
-                note_purged(run.is_deleted && run.end > run.join && run.latest_ms >= time_ms);
-                state_.next_run = topic_.run_count();
-            } else if (run.began_ms >= time_ms) {
-                state_.next_run = std::min(state_.next_run, number);
-            }
-        }
-        for (const auto& [number, run] : topic_.runs()) {
-            // The last run of a raw topic before that time may end with an outage that lasts beyond it.
-            const bool has_outage = number + 1 == state_.next_run && topic_.is_raw(run);
-            if (number < state_.next_run && !run.is_deleted &&
-                (run.is_open() || run.latest_ms >= time_ms || has_outage)) {
-                if (unentered_.size() == kOpenRunsMax) {
-                    state_.next_run = number;
-                } else {
-                    unentered_.push_back(number);
-                }
-            }
-        }
-    }
-
-    /// The beginning is whatever retention has left.
-    void note_purged(bool is_so) {
-        state_.is_time_purged = state_.is_time_purged || (is_so && time_ns_ != INT64_MIN);
-    }
-
-    [[nodiscard]] bool find_entries() {
-        for (; !unentered_.empty(); unentered_.pop_back()) {
-            const TopicRun* run = topic_.look_at(unentered_.back());
-            if (run == nullptr || run->is_deleted) {
-                note_purged(true);
-                search_.reset();
-                continue;
-            }
-            const auto found = time_ns_ == INT64_MIN
-                                   ? TimeLookups::Position{run->start}
-                                   : times_.position_at(run->recording_id, time_ns_, search_);
-            if (!found) {
-                return false;
-            }
-            (state_.runs[unentered_.back()] = *run).entry = std::max(found->position, run->entry);
-            note_purged(!found->is_after_a_mark && run->start > run->join);
-            state_.lacks_marks = state_.lacks_marks || found->lacks_marks;
-        }
-        return true;
-    }
-
-    [[nodiscard]] bool is_awaited() {
-        const TopicRun* run = topic_.look_at(awaited_run_);
-        return run != nullptr && run->end >= awaited_position_;
-    }
-
-    void complete() {
-        auto next = topic_.runs().lower_bound(state_.next_run);
-        state_.next_run =
-            next != topic_.runs().end() ? std::min(next->first, topic_.run_count()) : topic_.run_count();
-        for (std::size_t i = 0; i < kNextRunsMax && next != topic_.runs().end(); ++i, ++next) {
-            asked_.push_back(next->first);
-        }
-        for (const std::int64_t number : asked_) {
-            if (const TopicRun* run = topic_.look_at(number)) {
-                state_.runs[number] = *run;
-            }
-        }
-        state_.summary = is_listing_ ? topic_.summary() : topic_.short_summary();
-        state_.id = topic_.id();
-        state_.version = topic_.version();
-        state_.run_count = topic_.run_count();
-    }
-
-    Topic& topic_;
-    TimeLookups& times_;
-    const std::int64_t correlation_id_;
-    const std::int64_t time_ns_;
-    const std::int64_t seen_version_;
-    const std::int64_t awaited_run_;
-    const std::int64_t awaited_position_;
-    const Instant held_until_;
-    const bool is_listing_;
-    bool must_choose_;
-    std::vector<std::int64_t> asked_;
-    std::vector<std::int64_t> unentered_;
-    TimeLookups::Search search_;
-    TopicState state_;
-};
 
 /// Answers with the first result of a function, which is asked in each round.
 template <class Find>
@@ -192,10 +53,16 @@ ArchiveStatus check_start(const sbe::Decoder<TopicRequest>& request, const Topic
         const std::int64_t time_ns = request.get<"timeNs">();
         return time_ns == INT64_MAX ? ArchiveStatus(Done{}) : topics.times().check(time_ns);
     }
-    if (request.get<"topicId">() != topic.id() || request.get<"nextRun">() > topic.run_count()) {
+    const std::uint32_t theirs = request.get<"witness">().value_or(0);
+    const std::uint32_t ours = topic.witness_before(request.get<"nextRun">());
+    const bool is_replaced = theirs != 0 && ours != 0 && theirs != ours && !FULMAR_PLANTED(kRestoreUnnoticed);
+    if (request.get<"topicId">() != topic.id() || request.get<"nextRun">() > topic.run_count() ||
+        is_replaced) {
         return fail(ArchiveErrorCode::kInvalidPosition,
-            "the cursor is of another topic or archive, or the archive was emptied or restored since: start at "
-            "the beginning, now or at a time");
+            static_cast<TopicPurpose>(request.get<"purpose">()) == TopicPurpose::kWrite
+                ? "the archive was emptied or restored, so it may lack messages that were durable: open the writer again"
+                : "the cursor is of another topic or archive, or the archive was emptied or restored since: start at "
+                  "the beginning, now or at a time");
     }
     return Done{};
 }
@@ -219,11 +86,14 @@ void Requests::handle(ControlSession& session, Asker asker, const sbe::Decoder<T
         return context_.sessions.error(asker, ArchiveErrorCode::kUnauthorisedAction,
             "it records a raw channel, and a writer would send to that feed's address: write to another topic");
     }
-    if (purpose == TopicPurpose::kWrite && request.get<"topicId">() == 0 &&
-        topic.open_count() >= kOpenRunsMax) {
-        return context_.sessions.error(asker, ArchiveErrorCode::kMaxRecordings,
-            "the topic has its " + std::to_string(kOpenRunsMax) +
-                " publishers: end one, or use a second topic");
+    std::optional<std::int32_t> writer_id = request.get<"writerId">();
+    if (purpose == TopicPurpose::kWrite && request.get<"topicId">() == 0) {
+        writer_id = topic.reserve(session.id(), writer_id ? topics_.draw_writer_id() : 0);
+        if (!writer_id) {
+            return context_.sessions.error(asker, ArchiveErrorCode::kMaxRecordings,
+                "the topic has its " + std::to_string(kOpenRunsMax) +
+                    " publishers: end one, or use a second topic");
+        }
     }
     if (purpose == TopicPurpose::kRead && !topic.readers.contains(session.id())) {
         const auto limit = static_cast<std::size_t>(context_.options.max_topic_replays);
@@ -233,7 +103,8 @@ void Requests::handle(ControlSession& session, Asker asker, const sbe::Decoder<T
         }
         topic.readers.insert(session.id());
     }
-    session.begin_listing(std::make_unique<TopicAnswering>(topic, topics_.times(), request, context_.now));
+    session.begin_listing(
+        answer_about_topic(context_, topic, topics_.times(), request, writer_id.value_or(0)));
 }
 
 void Requests::handle(ControlSession& session, Asker asker, const sbe::Decoder<TimeRequest>& request) {

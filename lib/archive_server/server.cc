@@ -108,7 +108,7 @@ int Server::poll_conductor(Instant now) {
     work += poll_streams();
     work += sessions_.poll(now, [this](ControlSession& session) {
         replays_.forget_tokens(session.id());
-        topics_.forget_reader(session.id());
+        topics_.forget_session(session.id());
         if (session.ended_abnormally()) {
             context_.report(ErrorCode::kGeneric, "control session " + std::to_string(session.id()) + " of " +
                                                      session.description() +

@@ -80,11 +80,35 @@ std::optional<std::int64_t> TimeLookups::first_ms_from(
     return done->at_or_after() ? done->at_or_after()->time_ns / 1'000'000 : -1;
 }
 
-int TimeLookups::poll() {
-    for (const Search& search : searches_) {
-        search->poll();
+std::optional<std::int64_t> TimeLookups::last_ms(std::int64_t recording_id, Search& search) {
+    auto subject = subject_of(recording_id);
+    if (!subject) {
+        search.reset();
+        return -1;
     }
-    return static_cast<int>(std::erase_if(searches_, [](const Search& search) { return search->is_done(); }));
+    subject->time_ns = INT64_MAX;
+    const Search done = finished(*subject, search);
+    if (done == nullptr) {
+        return std::nullopt;
+    }
+    return done->before() ? done->before()->mark.time_ns / 1'000'000 : -1;
+}
+
+std::shared_ptr<const MarkListing> TimeLookups::list(const RunFacts& run, std::int64_t from) {
+    auto subject = subject_of(run.recording_id);
+    if (!subject || listings_.size() == kSearchesMax) {
+        return nullptr;
+    }
+    subject->end_position = run.taken;
+    return listings_.emplace_back(std::make_shared<MarkListing>(context_.storage, *subject, from));
+}
+
+int TimeLookups::poll() {
+    const auto finishes = [](const auto& task) {
+        task->poll();
+        return task->is_done();
+    };
+    return static_cast<int>(std::erase_if(searches_, finishes) + std::erase_if(listings_, finishes));
 }
 
 }  // namespace fulmar::archive

@@ -7,7 +7,7 @@
 #include <optional>
 #include <vector>
 
-#include "archive/time_marks.h"
+#include "archive/mark_listing.h"
 #include "archive_server/recordings.h"
 
 namespace fulmar::archive {
@@ -33,9 +33,14 @@ class TimeLookups {
     /// The same for the time of the first mark from this position's segment on. The result is -1 without one.
     [[nodiscard]] std::optional<std::int64_t> first_ms_from(
         std::int64_t recording_id, std::int64_t position, Search& search);
+    /// The same for the time of the last mark.
+    [[nodiscard]] std::optional<std::int64_t> last_ms(std::int64_t recording_id, Search& search);
+    /// Begins to list the slices of a run. Returns null while there is no room for that, and for a run that
+    /// is gone.
+    [[nodiscard]] std::shared_ptr<const MarkListing> list(const RunFacts& run, std::int64_t from);
 
     int poll();
-    [[nodiscard]] bool is_idle() const { return searches_.empty(); }
+    [[nodiscard]] bool is_idle() const { return searches_.empty() && listings_.empty(); }
 
   private:
     static constexpr std::size_t kSearchesMax = 64;
@@ -47,6 +52,7 @@ class TimeLookups {
     ServerContext& context_;
     const Recordings& recordings_;
     std::vector<Search> searches_;
+    std::vector<std::shared_ptr<MarkListing>> listings_;
 };
 
 }  // namespace fulmar::archive

@@ -4,6 +4,7 @@
 #include <bit>
 
 #include "base/plant.h"
+#include "config/channel_uri.h"
 #include "config/raw_keys.h"
 
 namespace fulmar::archive {
@@ -25,7 +26,10 @@ Topic::Topic(const TopicParts& parts, const std::string& name, TopicNote& note)
       name_(name),
       note_(note),
       retention_(parts, note),
+      resends_(parts.context, parts.recordings, *this),
+      due_(parts.agenda.emplace(Instant{}, this)),
       shown_(note.run_count),
+      may_have_missed_(!context_.options.has_own_driver),
       unsettled_at_(context_.now),
       deaf_at_(context_.now),
       recovered_(context_.catalog.commit()) {
@@ -37,7 +41,9 @@ Topic::Topic(const TopicParts& parts, const std::string& name, TopicNote& note)
     }
     for (auto& [number, run] : note.runs) {
         // A catalog that was not synced may have lost the id.
-        context_.catalog.catalog().reserve_id(run.recording_id);
+        if (run.state != RunState::kOutage) {
+            context_.catalog.catalog().reserve_id(run.recording_id);
+        }
         // A driver counts its ids up, so a higher one than the archive's is that of an earlier driver.
         run.image_id = run.image_id < context_.client.client_id() ? run.image_id : -1;
         const bool was_open = run.is_open();
@@ -64,15 +70,20 @@ void Topic::configure(const TopicSettings* settings) {
     if (!std::exchange(was_configured_, true) && stream && !note_.runs.empty()) {
         look_for_lost_runs(*stream);
     }
+    may_have_missed_ = may_have_missed_ || (!is_recording() && (!settings_ || settings_->is_remote));
     want(std::move(stream));
     ++version_;
+    poll_at({});
 }
 
 /// Notes from a backup lack the later runs. Their numbers must not return, so that readers get a gap for
 /// them.
 void Topic::look_for_lost_runs(const StreamNote& stream) {
     const Catalog& catalog = context_.catalog.catalog();
-    const std::int64_t last = note_.runs.rbegin()->second.recording_id;
+    std::int64_t last = -1;
+    for (const auto& [number, run] : note_.runs) {
+        last = std::max(last, run.recording_id);
+    }
     std::int64_t first_lost = -1;
     for (std::size_t index = catalog.size(); index > 0 && catalog.id_at(index - 1) > last; --index) {
         const Recording other = context_.recording_at(index - 1);
@@ -81,7 +92,7 @@ void Topic::look_for_lost_runs(const StreamNote& stream) {
             first_lost = other.id;
         }
     }
-    if (first_lost >= 0) {
+    if (first_lost >= 0 && last >= 0) {
         shown_ = note_.run_count += catalog.next_recording_id() - last;
         parts_.file.save();
         context_.report(ErrorCode::kGeneric,
@@ -118,6 +129,9 @@ std::int64_t Topic::earlier_run(const Recording& recording, std::int64_t image_i
         if (run.session_id != recording.session_id || run.initial_term_id != recording.initial_term_id) {
             continue;
         }
+        if (is_named(recording)) {
+            return number;
+        }
         // A publisher that fixes both ids begins again at 0, and none of its messages may pass for a repeat.
         const std::int64_t overlap = std::max(run.end, run.entry) - recording.start_position;
         const bool is_same = overlap <= 0 || run.image_id == image_id ||
@@ -128,16 +142,91 @@ std::int64_t Topic::earlier_run(const Recording& recording, std::int64_t image_i
     return -1;
 }
 
+bool Topic::is_named(const Recording& recording) const {
+    return recording.session_id == writer_session_id(id(), recording.initial_term_id);
+}
+
+std::optional<std::int32_t> Topic::reserve(std::int64_t session, std::int32_t draw) {
+    if (!reserved_.contains(session) && open_.size() + reserved_.size() >= kOpenRunsMax) {
+        return std::nullopt;
+    }
+    const auto uri = config::ChannelUri::parse(settings_ ? settings_->channel : "");
+    const bool is_free = uri && !uri->find("session-id") && !uri->find("init-term-id") && !uri->find("tags");
+    return reserved_[session] = is_free ? draw : 0;
+}
+
+/// A writer without an id cannot be told from a plain publisher that comes at the same moment.
+void Topic::note_publisher(const Recording& recording) {
+    const std::int32_t writer_id = is_named(recording) ? recording.initial_term_id : 0;
+    const auto place =
+        std::ranges::find_if(reserved_, [writer_id](const auto& each) { return each.second == writer_id; });
+    if (place != reserved_.end()) {
+        reserved_.erase(place);
+    } else if (writer_id == 0 && !is_raw()) {
+        note_.has_had_plain = true;
+    }
+}
+
+void Topic::forget_session(std::int64_t session) {
+    readers.erase(session);
+    reserved_.erase(session);
+}
+
+std::uint32_t Topic::witness_before(std::int64_t number) const {
+    const auto run = number > 0 ? note_.runs.find(number - 1) : note_.runs.end();
+    return run != note_.runs.end() ? run->second.witness() : 0;
+}
+
+std::int64_t Topic::add_run(const TopicRun& run) {
+    const std::int64_t number = note_.run_count++;
+    refresh(note_.runs.emplace(number, run).first->second, parts_);
+    beginning_.push_back({number, FULMAR_PLANTED(kRunNotedLate) ? 0 : parts_.file.save()});
+    retention_.look_soon();
+    poll_at({});
+    return number;
+}
+
+/// A publisher may have come and gone while there was no subscription. A writer by name waits instead.
+void Topic::watch_outage() {
+    if (!is_recording() || !std::exchange(may_have_missed_, false) || !note_.has_had_plain || is_raw()) {
+        return;
+    }
+    TopicRun outage;
+    outage.state = RunState::kOutage;
+    outage.began_ms = outage.latest_ms = context_.clock.epoch_ms();
+    add_run(outage);
+}
+
+/// A recording's marks never go back, so only a new one can have the right time again.
+void Topic::watch_clock() {
+    for (const auto& [recording_id, number] : open_) {
+        const TopicRun* run = look_at(number);
+        if (run != nullptr && run->latest_ms > context_.clock.epoch_ms() + kClockStepMs) {
+            recordings_.renew(recording_id);
+        }
+    }
+}
+
 bool Topic::admit(const Recording& recording, std::int64_t image_id) {
     if (const auto known = open_.find(recording.id); known != open_.end()) {
         return known->second < shown_;
     }
-    unsettled_at_ = context_.now;
+    watch_outage();
     TopicRun run;
     run.earlier = earlier_run(recording, image_id);
-    if (run.earlier >= 0) {
+    if (run.earlier >= 0 && is_named(recording) && wanted() && !resends_.adopt(recording)) {
+        TopicRun& earlier = note_.runs.at(run.earlier);
+        refresh(earlier, parts_);
+        if (resends_.holds(recording, std::max(earlier.end, earlier.entry), earlier.is_open(), *wanted())) {
+            return false;
+        }
+    }
+    unsettled_at_ = context_.now;
+    if (run.earlier < 0) {
+        note_publisher(recording);
+    } else {
         const TopicRun& earlier = note_.runs.at(run.earlier);
-        if (earlier.is_open() && !recordings_.is_ending(earlier.recording_id) &&
+        if (earlier.is_open() && !recordings_.is_ending(earlier.recording_id) && !is_named(recording) &&
             earlier.image_id != image_id && recordings_.has_image(earlier.recording_id)) {
             run.earlier = -1;  // Two senders have the same ids.
         } else if (earlier.is_open()) {
@@ -152,16 +241,13 @@ bool Topic::admit(const Recording& recording, std::int64_t image_id) {
     run.initial_term_id = recording.initial_term_id;
     run.began_ms = recording.start_timestamp;
     run.join = run.start = run.end = recording.start_position;
-    refresh(run, parts_);
-    const std::int64_t number = note_.run_count++;
-    note_.runs.emplace(number, run);
-    open_.emplace(recording.id, number);
+    open_.emplace(recording.id, add_run(run));
     room_ = std::int64_t{2} * recording.segment_file_length * std::ssize(open_);
-    beginning_.push_back({number, FULMAR_PLANTED(kRunNotedLate) ? 0 : parts_.file.save()});
     return false;
 }
 
 void Topic::link(std::int64_t number) {
+    last_stream_ = note_.runs.at(number).state != RunState::kOutage ? number : last_stream_;
     const std::int64_t before = note_.runs.at(number).earlier;
     if (const auto earlier = note_.runs.find(before); earlier != note_.runs.end()) {
         earlier->second.successor = number;
@@ -170,7 +256,15 @@ void Topic::link(std::int64_t number) {
     }
 }
 
+void Topic::on_failure() {
+    LastingRecording::on_failure();
+    poll_at({});
+}
+
 void Topic::on_end(std::int64_t recording_id, bool is_whole) {
+    is_whole = !resends_.on_end(recording_id) && is_whole;  // The writer's own stream goes on.
+    retention_.look_soon();
+    poll_at({});
     const auto known = open_.extract(recording_id);
     if (known.empty()) {
         return;
@@ -209,9 +303,14 @@ void Topic::decide_ends() {
         // Other publishers' runs may keep beginning for ever.
         const Instant since =
             std::clamp(unsettled_at_, entry.second, std::max(entry.second, deaf_at_) + kContinuationWait);
-        const bool is_over = !settings_ || now - std::max(since, deaf_at_) >= kContinuationWait ||
-                             (entry.first + 1 < shown_ && now - since >= kContinuationWaitBeforeOthers);
-        if (const auto run = note_.runs.find(entry.first); is_over && run != note_.runs.end()) {
+        const auto run = note_.runs.find(entry.first);
+        const bool is_resent =
+            run != note_.runs.end() && resends_.of(run->second.initial_term_id).stream_id != 0;
+        const bool is_over =
+            !settings_ ||
+            (!is_resent && (now - std::max(since, deaf_at_) >= kContinuationWait ||
+                               (entry.first < last_stream_ && now - since >= kContinuationWaitBeforeOthers)));
+        if (is_over && run != note_.runs.end()) {
             run->second.state = RunState::kBrokenOff;
             parts_.file.save();
         }
@@ -240,15 +339,29 @@ void Topic::release_tails() {
     }
 }
 
+void Topic::poll_at(Instant due) {
+    auto entry = parts_.agenda.extract(due_);
+    entry.key() = due;
+    due_ = parts_.agenda.insert(std::move(entry));
+}
+
 int Topic::poll() {
+    const bool was_recording = is_recording();
     const int changes = show_begun() + keep_up(parts_.file.failure());
+    may_have_missed_ = may_have_missed_ || (was_recording && !is_recording()) || is_troubled();
+    watch_outage();
     version_ += changes;
     decide_ends();
     release_tails();
     if (context_.now >= next_count_) {
+        watch_clock();
         count();
     }
-    return changes + drain() + retention_.poll(settings_ ? &*settings_ : nullptr, shown_);
+    const int work = changes + drain() + retention_.poll(settings_ ? &*settings_ : nullptr, shown_);
+    const bool is_busy = work > 0 || !beginning_.empty() || !undecided_.empty() || !unreleased_.empty() ||
+                         !releases_.empty() || (wanted() && !is_recording());
+    poll_at(is_busy ? Instant{} : earlier(next_count_, retention_.next_due()));
+    return work;
 }
 
 const TopicRun* Topic::look_at(std::int64_t number) {
@@ -290,6 +403,7 @@ TopicSummary Topic::summary() {
         if (run.is_open()) {
             refresh(run, parts_);
         }
+        summary.gaps += run.state == RunState::kOutage && summary.oldest_ms >= 0 ? 1 : 0;
         if (run.is_deleted) {
             continue;
         }
@@ -297,9 +411,9 @@ TopicSummary Topic::summary() {
         summary.gaps += (run.join > run.entry && run.start == run.join ? 1 : 0) +
                         (run.state == RunState::kBrokenOff ? 1 : 0);
         if (run.end > run.start) {
-            const std::int64_t first_ms = std::max(run.first_ms, run.began_ms);
+            const std::int64_t first_ms = run.at_most_its_end(std::max(run.first_ms, run.began_ms), context_);
             summary.oldest_ms = summary.oldest_ms < 0 ? first_ms : std::min(summary.oldest_ms, first_ms);
-            summary.newest_ms = std::max(summary.newest_ms, run.latest_ms);
+            summary.newest_ms = std::max(summary.newest_ms, run.at_most_its_end(run.newest_ms, context_));
         }
     }
     return summary;

@@ -1,5 +1,6 @@
 #include "archive_server/topic_notes.h"
 
+#include <algorithm>
 #include <iomanip>
 #include <sstream>
 
@@ -11,6 +12,7 @@ namespace fulmar::archive {
 namespace {
 
 constexpr std::string_view kNotesHead = "fulmar-topics 1\n";
+constexpr std::string_view kNotesHead2 = "fulmar-topics 2\n";
 
 std::string last_line_for(std::string_view lines) {
     return "crc32c " + std::to_string(crc32c(std::as_bytes(std::span(lines)))) + "\n";
@@ -37,14 +39,15 @@ struct NoSum {
 std::string Notes::text() const {
     std::ostringstream out;
     out.imbue(std::locale::classic());
-    out << kNotesHead;
+    const auto has_had_plain = [](const auto& entry) { return entry.second.has_had_plain; };
+    out << (std::ranges::any_of(topics, has_had_plain) ? kNotesHead2 : kNotesHead);
     for (const StreamNote& stream : detached) {
         out << "detached " << std::quoted(stream.channel) << ' ' << stream.stream_id << ' '
             << static_cast<int>(stream.source) << ' ' << std::quoted(stream.sender) << '\n';
     }
     for (const auto& [name, topic] : topics) {
         out << "topic " << name << ' ' << topic.id << ' ' << topic.own_stream_id << ' ' << topic.run_count
-            << '\n';
+            << (topic.has_had_plain ? "\nplain\n" : "\n");
         for (const auto& [number, run] : topic.runs) {
             out << "run " << number << ' ' << run.recording_id << ' ' << run.began_ms << ' ' << run.session_id
                 << ' ' << run.initial_term_id << ' ' << run.image_id << ' ' << run.earlier << ' ' << run.entry
@@ -57,7 +60,8 @@ std::string Notes::text() const {
 
 std::optional<Notes> Notes::parse(std::string_view text) {
     const std::string_view lines = text.substr(0, text.rfind("crc32c "));
-    if (!lines.starts_with(kNotesHead) || text.substr(lines.size()) != last_line_for(lines)) {
+    if (!(lines.starts_with(kNotesHead) || lines.starts_with(kNotesHead2)) ||
+        text.substr(lines.size()) != last_line_for(lines)) {
         return std::nullopt;
     }
     std::istringstream in{std::string(lines.substr(kNotesHead.size()))};
@@ -73,6 +77,8 @@ std::optional<Notes> Notes::parse(std::string_view text) {
         } else if (word == "topic" && in >> word) {
             topic = &notes.topics[word];
             in >> topic->id >> topic->own_stream_id >> topic->run_count;
+        } else if (word == "plain" && topic != nullptr) {
+            topic->has_had_plain = true;
         } else if (word != "run" || topic == nullptr || !read_run(in, *topic)) {
             return std::nullopt;
         }

@@ -1,6 +1,8 @@
 /// The file `archive.topics`: which recordings are a topic's runs, and which streams are to stay recorded.
 ///
-/// Shapes: lines of text, the last with the CRC-32C of the others. The file is replaced whole.
+/// Shapes: lines of text, the last with the CRC-32C of the others. The file is replaced whole. It has the
+/// version 2 once a topic has had a plain publisher, which adds the line `plain` and runs without a
+/// recording.
 /// threads: the conductor's.
 #pragma once
 
@@ -19,6 +21,9 @@ namespace fulmar::archive {
 
 inline constexpr const char* kTopicsFileName = "archive.topics";
 
+/// A clock that goes back by less is not corrected for.
+inline constexpr std::int64_t kClockStepMs = 500;
+
 struct TopicRun : RunFacts {
     std::int64_t image_id = -1;
     std::int64_t earlier = -1;  ///< the run that it continues
@@ -29,7 +34,18 @@ struct TopicRun : RunFacts {
     std::int32_t segment_length = 1;
     std::int64_t first_ms = -1;  ///< when its oldest message came; -1: not looked up yet
     std::int64_t head_ms = -1;   ///< No message of its first segment came later. -1: not known yet.
+    std::int64_t newest_ms =
+        -1;  ///< when its last message came, which a crash hides from `latest_ms`; -1: not looked up yet
+    Instant ended_by = Instant::never();  ///< when this process first saw it ended
 
+    /// Returns the earlier of a time of its messages and of its end. A clock that was ahead has left later
+    /// ones.
+    [[nodiscard]] std::int64_t at_most_its_end(std::int64_t time_ms, const ServerContext& context) const {
+        return ended_by == Instant::never()
+                   ? time_ms
+                   : std::min(time_ms,
+                         context.clock.epoch_ms() - (context.now - ended_by).ns / 1'000'000 + kClockStepMs);
+    }
     [[nodiscard]] std::int64_t base_of(std::int64_t position) const {
         return segment_base(join, position, term_length, segment_length);
     }
@@ -44,6 +60,7 @@ struct TopicNote {
     std::uint64_t id = 0;  ///< It is random, so that a cursor fits no other topic.
     std::int32_t own_stream_id = 0;
     std::int64_t run_count = 0;
+    bool has_had_plain = false;               ///< A publisher that is no writer by name has had a run.
     std::map<std::int64_t, TopicRun> runs{};  ///< by number; old ones that were deleted are forgotten
 };
 

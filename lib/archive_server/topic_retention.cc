@@ -16,6 +16,7 @@ void refresh(TopicRun& run, const TopicParts& parts, bool has_stopped) {
     const Catalog& catalog = parts.context.catalog.catalog();
     const std::size_t index = catalog.find(run.recording_id);
     const Recording recording = index != catalog.size() ? parts.context.recording_at(index) : Recording{};
+    run.ended_by = run.is_open() ? Instant::never() : earlier(run.ended_by, parts.context.now);
     run.is_deleted =
         index == catalog.size() || recording.start_timestamp != run.began_ms || !SegmentShape::of(recording);
     if (run.is_deleted) {
@@ -27,7 +28,7 @@ void refresh(TopicRun& run, const TopicParts& parts, bool has_stopped) {
     if (const auto found = parts.context.last_damage.find(run.recording_id);
         found != parts.context.last_damage.end()) {
         run.damage_from = found->second.begin;
-        run.damage_to = ((found->second.end - 1) / run.term_length + 1) * run.term_length;
+        run.damage_to = found->second.end;
     }
     if (const auto live = parts.recordings.progress(run.recording_id);
         live != nullptr && (run.is_open() || has_stopped)) {
@@ -35,7 +36,7 @@ void refresh(TopicRun& run, const TopicParts& parts, bool has_stopped) {
         run.end = live->position.load(std::memory_order_acquire);
         run.taken = run.is_open() ? live->taken.load(std::memory_order_relaxed) : run.end;
         run.end = FULMAR_PLANTED(kFlushedEarly) ? run.taken : run.end;
-        run.latest_ms = live->latest_ns.load(std::memory_order_relaxed) / 1'000'000;
+        run.newest_ms = run.latest_ms = live->latest_ns.load(std::memory_order_relaxed) / 1'000'000;
     } else if (recording.stop_position != kNullValue) {
         if (recording.stop_position < run.end && run.state == RunState::kWhole) {
             run.state = RunState::kBrokenOff;
@@ -58,6 +59,9 @@ void refresh(TopicRun& run, const TopicParts& parts, bool has_stopped) {
 TopicRetention::Survey TopicRetention::survey(std::int64_t shown) {
     Survey found;
     bool is_first = true;
+    std::int64_t oldest_ms = INT64_MAX;
+    std::int64_t newest_ms = -1;
+    std::optional<std::int64_t> newest;  // the run that may have the newest message
     for (auto& [number, run] : note_.runs) {
         if (run.is_open()) {
             refresh(run, parts_);
@@ -78,9 +82,20 @@ TopicRetention::Survey TopicRetention::survey(std::int64_t shown) {
             run.first_ms < 0 && !lookup_) {
             lookup_ = {number, run.start, &TopicRun::first_ms};
         }
-        if (run.head_ms >= 0 && (!found.oldest || run.head_ms < note_.runs.at(*found.oldest).head_ms)) {
+        if (const std::int64_t head_ms = run.at_most_its_end(run.head_ms, parts_.context);
+            run.head_ms >= 0 && head_ms < oldest_ms) {
+            oldest_ms = head_ms;
             found.oldest = number;
         }
+        if (const std::int64_t last_ms = run.newest_ms >= 0 ? run.newest_ms : run.latest_ms;
+            run.end > run.start && last_ms >= newest_ms) {
+            newest_ms = last_ms;
+            newest = number;
+        }
+        found.has_open = found.has_open || run.is_open();
+    }
+    if (newest && !lookup_ && note_.runs.at(*newest).newest_ms < 0) {
+        lookup_ = {*newest, 0, &TopicRun::newest_ms};
     }
     return found;
 }
@@ -92,7 +107,8 @@ void TopicRetention::choose(const TopicSettings& settings, const Survey& found) 
     const std::int64_t excess =
         FULMAR_PLANTED(kBytesUnbounded) ? 0 : found.bytes + std::min(found.reserved, limit / 2) - limit;
     const auto is_old = [&](std::int64_t time_ms) {
-        const std::int64_t age_ms = parts_.context.clock.epoch_ms() - time_ms;
+        const std::int64_t age_ms =
+            parts_.context.clock.epoch_ms() - run.at_most_its_end(time_ms, parts_.context);
         return settings.keep && age_ms > settings.keep->ns / 1'000'000 + 1;
     };
     if (excess <= 0 && !is_old(FULMAR_PLANTED(kYoungPurged) ? run.began_ms : run.head_ms)) {
@@ -110,11 +126,14 @@ void TopicRetention::choose(const TopicSettings& settings, const Survey& found) 
 
 int TopicRetention::poll_lookup() {
     TopicRun& run = note_.runs.at(lookup_->number);
-    const auto time_ms = parts_.times.first_ms_from(run.recording_id, lookup_->position, lookup_->search);
+    const auto time_ms =
+        lookup_->result == &TopicRun::newest_ms
+            ? parts_.times.last_ms(run.recording_id, lookup_->search)
+            : parts_.times.first_ms_from(run.recording_id, lookup_->position, lookup_->search);
     if (!time_ms) {
         return 0;
     }
-    const std::int64_t without_marks = lookup_->result == &TopicRun::head_ms ? run.latest_ms : run.began_ms;
+    const std::int64_t without_marks = lookup_->result == &TopicRun::first_ms ? run.began_ms : run.latest_ms;
     run.*lookup_->result = std::max<std::int64_t>(*time_ms >= 0 ? *time_ms : without_marks, 0);
     lookup_.reset();
     return 1;
@@ -189,7 +208,8 @@ int TopicRetention::poll(const TopicSettings* settings, std::int64_t shown) {
     if (lookup_ || deletion_) {
         return 1;
     }
-    const Duration pause = may_delete && settings->keep_bytes ? milliseconds(5) : milliseconds(100);
+    const Duration pause =
+        may_delete && settings->keep_bytes && found.has_open ? milliseconds(5) : milliseconds(100);
     next_survey_ = parts_.context.now + pause + microseconds(20) * std::ssize(note_.runs);
     return 0;
 }

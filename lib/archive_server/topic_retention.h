@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <optional>
 
 #include "archive_server/segment_ops.h"
@@ -10,6 +11,10 @@
 #include "archive_server/topic_notes.h"
 
 namespace fulmar::archive {
+
+class Topic;
+/// When each topic has to be polled next. An idle one thus costs nothing in a round.
+using TopicAgenda = std::multimap<Instant, Topic*>;
 
 /// The parts of the archive that a topic uses.
 struct TopicParts {
@@ -19,6 +24,7 @@ struct TopicParts {
     SegmentOps& segments;
     TimeLookups& times;
     NotesFile& file;
+    TopicAgenda& agenda;
 };
 
 /// Brings a run up to date with its recording, which an operator may also cut or purge. With `has_stopped`,
@@ -31,6 +37,9 @@ class TopicRetention {
 
     /// It leaves runs from `shown` on alone, and deletes nothing without settings.
     int poll(const TopicSettings* settings, std::int64_t shown);
+    [[nodiscard]] Instant next_due() const { return lookup_ || deletion_ ? Instant{} : next_survey_; }
+    /// A run has begun or ended.
+    void look_soon() { next_survey_ = earlier(next_survey_, parts_.context.now + milliseconds(5)); }
 
   private:
     struct Deletion {
@@ -48,6 +57,7 @@ class TopicRetention {
         std::int64_t bytes = 0;
         std::int64_t reserved = 0;           ///< for the coming messages of open runs
         std::optional<std::int64_t> oldest;  ///< the run whose first segment is
+        bool has_open = false;
     };
     static constexpr std::int64_t kWholeRun = INT64_MAX;
 

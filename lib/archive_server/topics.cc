@@ -73,7 +73,7 @@ Topics::Topics(ServerContext& context, Recordings& recordings, Replays& replays,
     std::uint64_t seed)
     : file_(context),
       times_(context, recordings),
-      parts_{context, recordings, replays, segments, times_, file_},
+      parts_{context, recordings, replays, segments, times_, file_, agenda_},
       detached_(context, recordings, file_),
       table_(context.options.topics),
       draws_(seed, 2) {}
@@ -125,8 +125,13 @@ Result<int> Topics::poll() {
     if (!is_resumed_ && !is_closing_) {
         resume();
     }
-    for (auto& [name, topic] : topics_) {
-        work += is_closing_ ? topic.drain() : topic.poll();
+    due_.clear();
+    for (auto next = agenda_.begin();
+         next != agenda_.end() && (is_closing_ || next->first <= parts_.context.now); ++next) {
+        due_.push_back(next->second);
+    }
+    for (Topic* topic : due_) {
+        work += is_closing_ ? topic->drain() : topic->poll();
     }
     is_ready_ = is_ready_ || file_.is_saved(table_ticket_) || file_.failure();
     return work + (is_closing_ ? 0 : detached_.poll());
@@ -145,9 +150,15 @@ std::size_t Topics::reader_count() const {
     return count;
 }
 
-void Topics::forget_reader(std::int64_t control_session_id) {
+std::int32_t Topics::draw_writer_id() {
+    // A restart may repeat the seed.
+    const auto time = static_cast<std::uint64_t>(parts_.context.clock.epoch_ns());
+    return static_cast<std::int32_t>(draws_.next() ^ time) | 1;
+}
+
+void Topics::forget_session(std::int64_t control_session_id) {
     for (auto& [name, topic] : topics_) {
-        topic.readers.erase(control_session_id);
+        topic.forget_session(control_session_id);
     }
 }
 

@@ -36,7 +36,9 @@ class Topics {
     [[nodiscard]] TimeLookups& times() { return times_; }
     [[nodiscard]] const NotesFile& file() const { return file_; }
     [[nodiscard]] std::size_t reader_count() const;
-    void forget_reader(std::int64_t control_session_id);
+    void forget_session(std::int64_t control_session_id);
+    /// It is never 0.
+    [[nodiscard]] std::int32_t draw_writer_id();
 
   private:
     void resume();
@@ -44,6 +46,8 @@ class Topics {
 
     NotesFile file_;
     TimeLookups times_;
+    TopicAgenda agenda_;
+    std::vector<Topic*> due_;
     const TopicParts parts_;
     DetachedRecordings detached_;
     std::map<std::string, Topic, std::less<>> topics_;

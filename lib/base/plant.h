@@ -87,15 +87,18 @@ enum class Plant : int {
     kMemoryFreedEarly,    ///< a block's memory is given back before it is written
     kReplayUnchecked,     ///< what is replayed is not checked
     // topics
-    kTopicGivenUp,    ///< a topic is not recorded again after a failure
-    kRunNotedLate,    ///< a run takes messages before it is in the notes
-    kRunRepeats,      ///< a later run of a stream is read from its own start
-    kGapUntold,       ///< a reader passes purged messages without a word
-    kCursorBehind,    ///< a cursor lacks the message that is being handled
-    kYoungPurged,     ///< retention judges a segment by the age of its run
-    kBytesUnbounded,  ///< retention ignores keep-bytes
-    kTimeSkipsAhead,  ///< a start at a time always takes the mark after it
-    kFlushedEarly,    ///< a writer counts what the archive has only taken as durable
+    kTopicGivenUp,      ///< a topic is not recorded again after a failure
+    kRunNotedLate,      ///< a run takes messages before it is in the notes
+    kRunRepeats,        ///< a later run of a stream is read from its own start
+    kGapUntold,         ///< a reader passes purged messages without a word
+    kCursorBehind,      ///< a cursor lacks the message that is being handled
+    kYoungPurged,       ///< retention judges a segment by the age of its run
+    kBytesUnbounded,    ///< retention ignores keep-bytes
+    kTimeSkipsAhead,    ///< a start at a time always takes the mark after it
+    kRunsUnmerged,      ///< a reader takes runs in turns, whenever they were stored
+    kRestoreUnnoticed,  ///< a cursor is accepted although its runs have been replaced
+    kNothingResent,     ///< the archive goes on after a hole that the writer could fill
+    kFlushedEarly,      ///< a writer counts what the archive has only taken as durable
     // raft
     kVoteNotPersisted,     ///< a vote is given before it is durable
     kCommitOfEarlierTerm,  ///< what a quorum holds is commit, whichever term it is of

@@ -16,6 +16,7 @@ enum class GapCause : std::uint8_t {
     kBrokenOff = 3,    ///< The stream has stopped before its end, so messages may be missing.
     kDamaged = 4,      ///< The archive's disk no longer has what was recorded.
     kOverrun = 5,      ///< The ring of a raw subscription was full.
+    kOutage = 6,       ///< The archive was away, and cannot tell whether anybody has published meanwhile.
 };
 
 [[nodiscard]] constexpr std::string_view to_string(GapCause cause) {
@@ -25,6 +26,7 @@ enum class GapCause : std::uint8_t {
         case GapCause::kBrokenOff: return "BROKEN_OFF";
         case GapCause::kDamaged: return "DAMAGED";
         case GapCause::kOverrun: return "OVERRUN";
+        case GapCause::kOutage: return "OUTAGE";
     }
     return "UNKNOWN";
 }

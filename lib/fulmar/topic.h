@@ -43,7 +43,7 @@ struct TopicOptions {
     /// `control_request_channel`, as in `aeron:udp?endpoint=archive:8010`. Its handlers are not called.
     ArchiveClientOptions archive{};
     /// A reader that has caught up joins the publishers' own stream. It then gets messages before they are
-    /// durable, and slows the publishers as any subscriber does.
+    /// durable. If it holds a publisher back for two seconds, it goes back to the archive and loses nothing.
     bool is_live = false;
     StreamHandlers events{};
     /// Hears of troubles from which the reader or writer tries to recover, and of its end.
@@ -105,7 +105,8 @@ class TopicWriter {
     TopicWriter& operator=(const TopicWriter&) = delete;
 
     /// The result is "not connected" while the topic is not recorded, and "closed" after error(). The call
-    /// polls as much as the writer needs.
+    /// polls as much as the writer needs. The writer keeps up to 32 MiB that are not durable yet, and sends
+    /// them again if the archive has lost them. Beyond that, the result is "back pressured".
     OfferResult offer(std::span<const std::byte> message);
     /// Returns whether all that was offered is as durable as the archive's `sync` makes it. Call it until it
     /// is.  errors: some messages were not recorded, which is said once; the writer has ended.

@@ -87,6 +87,8 @@ test('sim feeds', simulate, args: ['--profile', 'feeds', '--seed', '1', '--count
 test('sim feeds_plants', simulate, args: ['--profile', 'feeds', '--check-plants'], suite: 'sim', timeout: 180)
 test('sim archive', simulate, args: ['--profile', 'archive', '--seed', '401', '--count', '200'],
     suite: 'sim', timeout: 180)
+test('sim topics', simulate, args: ['--profile', 'topics', '--seed', '1', '--count', '40'], suite: 'sim', timeout: 300)
+test('sim topics_plants', simulate, args: ['--profile', 'topics', '--check-plants'], suite: 'sim', timeout: 300)
 test('sim raft', simulate, args: ['--profile', 'raft', '--seed', '1', '--count', '300'], suite: 'sim', timeout: 180)
 test('sim log', simulate, args: ['--profile', 'log', '--seed', '1', '--count', '200'], suite: 'sim', timeout: 180)
 test('sim log_plants', simulate, args: ['--profile', 'log', '--check-plants'], suite: 'sim', timeout: 180)
@@ -114,7 +116,7 @@ simulate_shipped = executable('simulate_shipped', objects: simulate.extract_all_
     link_with: [sim_worlds, sim_raw, sim_feeds, sim_profiles, sim_site],
     dependencies: [sim_world_dep, cluster_services_dep, flags_dep, site_core_dep, quick_link_dep])
 # These have about a quarter of the seeds above.
-foreach profile, seeds : {'transport': '25', 'transport-sealed': '3', 'archive': '50', 'raft': '75', 'log': '50', 'cluster': '12',
+foreach profile, seeds : {'transport': '25', 'transport-sealed': '3', 'archive': '50', 'topics': '10', 'raft': '75', 'log': '50', 'cluster': '12',
     'cluster-sealed': '1', 'container': '50', 'sequencer': '3', 'sequencer-sealed': '1', 'history': '3', 'together': '3', 'bugs': '4',
     'pauses': '4', 'inboxes': '2', 'gateways-small': '1', 'overload': '5', 'site': '5', 'raw': '25', 'feeds': '10'}
     test('sim shipped ' + profile, simulate_shipped, args: ['--profile', profile, '--seed', '1', '--count', seeds],

@@ -118,6 +118,9 @@ constexpr std::array kArchive{
     PlantRow{Plant::kMemoryFreedEarly, "memory-freed-early",
         "a block's memory is given back before it is written"},
     PlantRow{Plant::kReplayUnchecked, "replay-unchecked", "what is replayed is not checked"},
+};
+
+constexpr std::array kTopics{
     PlantRow{Plant::kTopicGivenUp, "topic-given-up", "a topic is not recorded again after a failure"},
     PlantRow{Plant::kRunNotedLate, "run-noted-late", "a run takes messages before it is in the notes"},
     PlantRow{Plant::kRunRepeats, "run-repeats", "a live reader goes back to the end of the run before"},
@@ -126,6 +129,12 @@ constexpr std::array kArchive{
     PlantRow{Plant::kYoungPurged, "young-purged", "retention judges a segment by the age of its run"},
     PlantRow{Plant::kBytesUnbounded, "bytes-unbounded", "retention ignores keep-bytes"},
     PlantRow{Plant::kTimeSkipsAhead, "time-skips-ahead", "a start at a time always takes the mark after it"},
+    PlantRow{
+        Plant::kRunsUnmerged, "runs-unmerged", "a reader takes runs in turns, whenever they were stored"},
+    PlantRow{Plant::kRestoreUnnoticed, "restore-unnoticed",
+        "a cursor is accepted although its runs were replaced"},
+    PlantRow{Plant::kNothingResent, "nothing-resent",
+        "the archive goes on after a hole that the writer could fill"},
     PlantRow{
         Plant::kFlushedEarly, "flushed-early", "a writer counts what the archive has only taken as durable"},
 };
@@ -420,6 +429,9 @@ std::span<const PlantRow> plants(std::string_view profile) {
     }
     if (profile == "history") {
         return std::span(kSequencer).last(kOfHistory);
+    }
+    if (profile == "topics") {
+        return kTopics;
     }
     return profile == "archive" ? std::span<const PlantRow>(kArchive) : std::span<const PlantRow>();
 }

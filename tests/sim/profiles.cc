@@ -66,10 +66,9 @@ RunResult run_transport(std::uint64_t seed, bool verbose, SealedCounts* sealed) 
 }
 
 constexpr auto kArchiveNames = [] {
-    std::array<std::string_view, kArchiveCounts + kDiskCounts + kTopicCountNames.size()> names{};
+    std::array<std::string_view, kArchiveCounts + kDiskCounts> names{};
     std::copy(kArchiveCountNames.begin(), kArchiveCountNames.end(), names.begin());
     std::copy(kDiskCountNames.begin(), kDiskCountNames.end(), names.begin() + kArchiveCounts);
-    std::ranges::copy(kTopicCountNames, names.begin() + kArchiveCounts + kDiskCounts);
     return names;
 }();
 static_assert(kArchiveNames.size() <= kCountKinds);
@@ -86,13 +85,13 @@ RunResult run_archive(std::uint64_t seed, bool verbose) {
     std::copy(archive.counts.begin(), archive.counts.end(), result.counts.values.begin());
     std::copy(disk.counts.begin(), disk.counts.end(), result.counts.values.begin() + kArchiveCounts);
     result.failure = disk.failure.empty() ? archive.failure : "on its disk: " + disk.failure;
-    // A topic's world takes longer than both others.
-    if (seed % 4 == 3 && result.failure.empty()) {
-        const TopicWorldResult topic = run_topic_world(seed, verbose);
-        result.hash ^= topic.hash;
-        std::ranges::copy(topic.counts, result.counts.values.begin() + kArchiveCounts + kDiskCounts);
-        result.failure = topic.failure.empty() ? "" : "with a topic: " + topic.failure;
-    }
+    return result;
+}
+
+RunResult run_topics(std::uint64_t seed, bool verbose) {
+    const TopicWorldResult topic = run_topic_world(seed, verbose);
+    RunResult result{.hash = topic.hash, .steps = 0, .counts = {}, .failure = topic.failure};
+    std::ranges::copy(topic.counts, result.counts.values.begin());
     return result;
 }
 
@@ -171,6 +170,8 @@ constexpr std::array kProfiles{
     Profile{"feeds", "members' feeds that end and begin anew as readers come and go", feeds::kCountNames,
         feeds::run_world},
     Profile{"archive", "an archive with its client, on a disk that lies", kArchiveNames, run_archive},
+    Profile{"topics", "a topic's writers and readers, while its archive fails or is restored",
+        kTopicCountNames, run_topics},
     Profile{"raft", "a cluster's consensus alone", kRaftCountNames, run_raft},
     Profile{"log", "a member's log and its write-ahead ring alone, on a disk that lies", kLogCountNames,
         run_log_world},

@@ -22,6 +22,7 @@ struct TopicLedger {
         std::int64_t end = 0;
         std::int64_t time_ns = 0;
         bool is_durable = false;  ///< A flush has said so.
+        std::int64_t flushed_ns = INT64_MAX;
     };
     struct Writer {
         std::int32_t session_id = 0;
@@ -35,6 +36,9 @@ struct TopicLedger {
     Verdict& verdict;
     bool has_retention = false;
     bool may_write = false;
+    std::optional<std::size_t> turn{};  ///< Only this process writes.
+    std::int64_t marks_lost_ns = 0;     ///< Older messages may have lost their marks of time.
+    int restores = 0;
     int flushes = 0;
     std::vector<Writer> writers{};  ///< one for each life
     TopicCounts counts{};
@@ -61,8 +65,10 @@ inline archive_client::TopicLink::Connect simulated_connect(Client& client) {
 
 class TopicWriterLife final : public SimProcess::Life {
   public:
-    TopicWriterLife(Client& client, TopicLedger& ledger, const TopicOptions& options, std::uint64_t seed)
+    TopicWriterLife(Client& client, TopicLedger& ledger, const TopicOptions& options, std::size_t process,
+        std::uint64_t seed)
         : ledger_(ledger),
+          process_(process),
           own_(ledger.writers.size()),
           messages_(own_),
           draws_(seed),
@@ -77,7 +83,7 @@ class TopicWriterLife final : public SimProcess::Life {
         }
         TopicLedger::Writer& own = ledger_.writers[own_];
         own.session_id = writer_.publication()->session_id();
-        if (is_flushing_ || !ledger_.may_write) {
+        if (is_flushing_ || !ledger_.may_write || ledger_.turn.value_or(process_) != process_) {
             flush(own);
         } else if (now >= next_at_) {
             if (const OfferResult result = writer_.offer(messages_.message(own.sent.size()))) {
@@ -100,14 +106,13 @@ class TopicWriterLife final : public SimProcess::Life {
             return;
         }
         if (!is_durable) {
-            ledger_.count(TopicCount::kLossTold);
+            return writer_.error() ? void()
+                                   : ledger_.verdict.fail("a writer that lives has lost messages: " +
+                                                          is_durable.error().message);
         }
-        // A loss also takes a message that only begins in it.
-        const auto is_settled = [&](std::size_t number) {
-            return is_durable || number == 0 || own.sent[number - 1].end < writer_.durable_position();
-        };
-        for (; settled_ < own.sent.size() && is_settled(settled_); ++settled_) {
-            own.sent[settled_].is_durable = is_durable.has_value();
+        for (; settled_ < own.sent.size(); ++settled_) {
+            own.sent[settled_].is_durable = true;
+            own.sent[settled_].flushed_ns = SimClock::true_epoch_ns(ledger_.time);
             own.flushed_at = ledger_.time.now;
         }
         is_flushing_ = false;
@@ -115,6 +120,7 @@ class TopicWriterLife final : public SimProcess::Life {
     }
 
     TopicLedger& ledger_;
+    const std::size_t process_;
     const std::size_t own_;
     lab::NumberedMessages messages_;
     base::Prng draws_;
@@ -140,12 +146,14 @@ struct ReaderStore {
     bool is_caught_up = false;
     std::map<std::uint64_t, std::set<std::uint64_t>> got{};  ///< numbers, by the writer's life
     std::vector<Gap> gaps{};
+    std::int64_t newest_ns = 0;  ///< when the newest message that it has got was sent
+    int restores = 0;            ///< before its start
 };
 
 class TopicReaderLife final : public SimProcess::Life {
   public:
     TopicReaderLife(Client& client, TopicLedger& ledger, ReaderStore& store, TopicOptions options)
-        : ledger_(ledger), store_(store) {
+        : ledger_(ledger), store_(store), is_live_(options.is_live) {
         store.is_caught_up = false;
         options.events.on_gap = [this](const Gap& gap) { on_gap(gap); };
         const auto handler = [this](
@@ -161,12 +169,17 @@ class TopicReaderLife final : public SimProcess::Life {
             store_.start = TopicStart::after(reader_->cursor());
         }
         store_.is_caught_up = reader_->is_caught_up();
-        if (reader_->error() && !reader_->reading().client().is_closed()) {
-            ledger_.verdict.fail(store_.name + " has ended: " + reader_->error()->message);
+        if (reader_->error() && !reader_->reading().client().is_closed() && end_.empty()) {
+            end_ = reader_->error()->message;
+            if (store_.restores == ledger_.restores) {
+                ledger_.verdict.fail(store_.name + " has ended: " + end_);
+            }
+            ledger_.count(TopicCount::kCursorRefused);
+            store_ = {.name = store_.name, .start = TopicStart::beginning(), .restores = ledger_.restores};
         }
         return frames;
     }
-    [[nodiscard]] std::string end() const override { return ""; }
+    [[nodiscard]] std::string end() const override { return end_; }
 
   private:
     void on_gap(const Gap& gap) {
@@ -174,6 +187,9 @@ class TopicReaderLife final : public SimProcess::Life {
         ledger_.count(gap.cause == GapCause::kPurged        ? TopicCount::kPurgedGap
                       : gap.cause == GapCause::kNotRecorded ? TopicCount::kUnrecordedGap
                                                             : TopicCount::kBrokenGap);
+        if (gap.cause == GapCause::kOutage) {
+            ledger_.verdict.fail(store_.name + " hears of an outage, although all writers are by name");
+        }
         if (gap.cause == GapCause::kPurged && !ledger_.has_retention) {
             ledger_.verdict.fail(store_.name + " lacks purged messages of a topic that keeps all");
         }
@@ -191,13 +207,26 @@ class TopicReaderLife final : public SimProcess::Life {
             ledger_.verdict.fail(store_.name + " got message " + std::to_string(number) + " of writer " +
                                  std::to_string(life) + " after " + std::to_string(*got.rbegin()));
         }
+        check_time(ledger_.writers.at(life).sent.at(number));
         got.insert(number);
         ledger_.count(TopicCount::kDelivered);
         store_.start = TopicStart::after(reader_->cursor());
     }
 
+    void check_time(const TopicLedger::Sent& sent) {
+        if (!is_live_ && sent.flushed_ns <= store_.newest_ns - seconds(1).ns &&
+            store_.newest_ns > ledger_.marks_lost_ns) {
+            ledger_.verdict.fail(store_.name + " got a message after one that was sent " +
+                                 std::to_string((store_.newest_ns - sent.flushed_ns) / 1'000'000) +
+                                 " ms after it was stored");
+        }
+        store_.newest_ns = std::max(store_.newest_ns, sent.time_ns);
+    }
+
     TopicLedger& ledger_;
     ReaderStore& store_;
+    const bool is_live_;
+    std::string end_;
     std::unique_ptr<TopicReader> reader_;
 };
 

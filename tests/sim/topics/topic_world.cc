@@ -34,9 +34,9 @@ class TopicWorld {
         start_archive();
         for (std::uint64_t i = 1 + draws_.below(2); i > 0; --i) {
             Node& node = *nodes_[topic_.is_remote ? 0 : 1];
-            writers_.push_back(&add(node, "writer", [this, &node](Client& client) {
+            writers_.push_back(&add(node, "writer", [this, &node, process = writers_.size()](Client& client) {
                 return std::make_unique<TopicWriterLife>(
-                    client, ledger_, topic_options_on(node, verdict_, "writer"), draws_.next());
+                    client, ledger_, topic_options_on(node, verdict_, "writer"), process, draws_.next());
             }));
         }
         add_reader(TopicStart::beginning(), 0, false);
@@ -57,12 +57,14 @@ class TopicWorld {
             disturb();
         }
         await_recording();
+        add_reader(TopicStart::beginning(), draws_.below(2), false);
         run_for(kTopicKeep + milliseconds(200));
         check_start_at_a_time();
         for (const ReaderStore& store : stores_) {
             check_delivery(store, &store == &stores_.back() ? start_ns_ : 0);
         }
         verdict_.failed() ? void() : check_bytes();
+        verdict_.failed() ? void() : count_resends();
         trace_.add(TraceKind::kClient, static_cast<std::uint64_t>(time_.now.ns), scheduler_.steps());
         return {trace_.hash(), ledger_.counts, verdict_.what()};
     }
@@ -108,7 +110,9 @@ class TopicWorld {
 
     void add_reader(const TopicStart& start, std::size_t machine, bool is_live) {
         ReaderStore& store =
-            stores_.emplace_back(ReaderStore{"reader " + std::to_string(stores_.size()), start});
+            stores_.emplace_back(ReaderStore{.name = "reader " + std::to_string(stores_.size()),
+                .start = start,
+                .restores = ledger_.restores});
         Node& node = *nodes_[machine];
         readers_.push_back(&add(node, store.name, [this, &node, &store, is_live](Client& client) {
             TopicOptions options = topic_options_on(node, verdict_, store.name);
@@ -151,6 +155,7 @@ class TopicWorld {
         }
         host_->kill(cuts_power ? std::optional(drivers::MemoryDisk::PowerCut{.torn = draws_.chance(0.5)})
                                : std::nullopt);
+        ledger_.marks_lost_ns = cuts_power ? SimClock::true_epoch_ns(time_) : ledger_.marks_lost_ns;
         if (with_driver) {
             nodes_[1]->crash();
         }
@@ -166,13 +171,65 @@ class TopicWorld {
         drivers::MemoryDisk& disk = host_->disk();
         const auto filler = disk.create("filler", disk.free_space());
         run_for(milliseconds(draws_.between(200, 1'200)));
+        ledger_.marks_lost_ns = SimClock::true_epoch_ns(time_);
         (void)disk.remove("filler");
         disk.close(filler.file);
         disk.sync_directory();
     }
 
+    /// One writer is silent while the other writes. A reader may be away meanwhile, or may follow.
+    void take_turns() {
+        ledger_.count(TopicCount::kTurns);
+        readers_[draws_.below(readers_.size())]->die(milliseconds(draws_.between(0, 3'000)));
+        for (std::size_t turn = draws_.below(2); turn < 3; ++turn) {
+            ledger_.turn = turn % writers_.size();
+            run_for(milliseconds(draws_.between(1, 60)));
+            ledger_.turn = writers_.size();
+            run_for(milliseconds(draws_.between(1'000, 1'200)));
+        }
+        ledger_.turn.reset();
+    }
+
+    /// Each writer begins again, so that the topic has further runs.
+    void add_runs() {
+        await_recording();
+        for (SimProcess* writer : writers_) {
+            writer->die({});
+        }
+        await_recording();
+    }
+
+    /// A reader stays away until the restored topic has more runs than its cursor knows.
+    void restore() {
+        ledger_.count(TopicCount::kRestore);
+        host_->kill(std::nullopt);
+        const drivers::MemoryDisk copy = host_->disk();
+        const std::int64_t copied_ns = SimClock::true_epoch_ns(time_);
+        host_->start();
+        run_for(seconds(3));  // A handshake with the archive that has died must time out.
+        add_runs();
+        run_for(milliseconds(100));
+        readers_[draws_.below(readers_.size())]->die(seconds(5));
+        host_->kill(std::nullopt);
+        host_->disk() = copy;
+        ++ledger_.restores;
+        for (TopicLedger::Writer& writer : ledger_.writers) {
+            for (TopicLedger::Sent& sent : writer.sent) {
+                sent.is_durable = sent.flushed_ns <= copied_ns;
+            }
+        }
+        for (SimProcess* writer : writers_) {
+            writer->die({});
+        }
+        host_->start();
+        run_for(seconds(1));
+        add_runs();
+        add_runs();
+        run_for(seconds(4));
+    }
+
     void disturb() {
-        const std::uint64_t kind = draws_.below(7);
+        const std::uint64_t kind = draws_.below(9);
         const Duration absence = milliseconds(draws_.between(0, kind == 0 ? 200 : 900));
         verdict_.note("disturbance " + std::to_string(kind));
         if (kind == 0) {
@@ -189,6 +246,10 @@ class TopicWorld {
             run_for(microseconds(draws_.between(0, 150'000)));
             restart_archive(true, draws_.chance(0.5));
             run_for(seconds(3));  // A handshake with the archive that has died must time out.
+        } else if (kind == 7) {
+            take_turns();
+        } else if (kind == 8) {
+            ledger_.has_retention || ledger_.restores > 0 ? take_turns() : restore();
         } else {
             restart_archive(kind > 4, kind == 6);
         }
@@ -245,6 +306,13 @@ class TopicWorld {
                     verdict_.fail(store.name + " lacks the durable " + what);
                 }
             }
+        }
+    }
+
+    void count_resends() {
+        const archive::Catalog& catalog = host_->server().catalog();
+        for (std::size_t index = 0; index < catalog.size(); ++index) {
+            catalog.at(index).stream_id >= 0x3000'0000 ? ledger_.count(TopicCount::kResent) : void();
         }
     }
 

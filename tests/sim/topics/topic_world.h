@@ -1,5 +1,6 @@
 /// A topic with writers and readers in the virtual world. Each party is killed in turn, and the disk fills or
-/// loses its power. Each reader gets every durable message once and in order, or a gap that covers it.
+/// loses its power, or is restored. A writer that lives loses nothing. Each reader gets every durable message
+/// once and in order, or a gap that covers it. Messages that were stored a second apart come in that order.
 /// threads: one.
 #pragma once
 
@@ -16,12 +17,15 @@ enum class TopicCount : std::uint8_t {
     kPurgedGap,
     kUnrecordedGap,
     kBrokenGap,
-    kLossTold,
+    kResent,
+    kTurns,
+    kRestore,
+    kCursorRefused,
     kCount
 };
 inline constexpr std::array<std::string_view, static_cast<std::size_t>(TopicCount::kCount)> kTopicCountNames{
-    "topic_messages", "topic_disk_full", "gap_purged", "gap_not_recorded", "gap_broken_off",
-    "flush_told_loss"};
+    "topic_messages", "topic_disk_full", "gap_purged", "gap_not_recorded", "gap_broken_off", "hole_resent",
+    "turns_taken", "restored", "cursor_refused"};
 using TopicCounts = std::array<std::uint64_t, kTopicCountNames.size()>;
 
 struct TopicWorldResult {

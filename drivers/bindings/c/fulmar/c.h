@@ -88,7 +88,8 @@ typedef enum fulmar_gap_cause {
     FULMAR_GAP_NOT_RECORDED = 2, /* The archive was away, or could not record. */
     FULMAR_GAP_BROKEN_OFF = 3,   /* The stream has stopped before its end. */
     FULMAR_GAP_DAMAGED = 4,      /* The archive's disk no longer has what was recorded. */
-    FULMAR_GAP_OVERRUN = 5       /* A raw subscription's ring was full. `number` counts the lost datagrams. */
+    FULMAR_GAP_OVERRUN = 5,      /* A raw subscription's ring was full. `number` counts the lost datagrams. */
+    FULMAR_GAP_OUTAGE = 6        /* The archive was away, and cannot tell whether anybody has published. */
 } fulmar_gap_cause;
 
 /* A gateway's place in the order. It may be copied. */

@@ -15,13 +15,13 @@ from ._native import Message
 
 # Values of fulmar_kind and fulmar_gap_cause.
 _NOTICE, _GAP, _CAME, _WENT = 6, 7, 8, 9
-_CAUSES = {1: 'PURGED', 2: 'NOT_RECORDED', 3: 'BROKEN_OFF', 4: 'DAMAGED', 5: 'OVERRUN'}
+_CAUSES = {1: 'PURGED', 2: 'NOT_RECORDED', 3: 'BROKEN_OFF', 4: 'DAMAGED', 5: 'OVERRUN', 6: 'OUTAGE'}
 
 
 class Gap(NamedTuple):
     """Messages of the publisher `source` are or may be missing after `position`."""
 
-    cause: str  #: "PURGED", "NOT_RECORDED", "BROKEN_OFF", "DAMAGED" or "OVERRUN". Later releases may add others.
+    cause: str  #: "PURGED", "NOT_RECORDED", "BROKEN_OFF", "DAMAGED", "OVERRUN" or "OUTAGE". Later releases may add others.
     source: int
     position: int
     length: int  #: in bytes of the stream, or for "OVERRUN" in datagrams; 0 if it is not known

@@ -1,0 +1,45 @@
+/// Divides a recording into slices of time by its marks, from a position on and within one segment.
+/// threads: as StorageTask.
+#pragma once
+
+#include <vector>
+
+#include "archive/time_marks.h"
+#include "archive/topic_state.h"
+
+namespace fulmar::archive {
+
+class MarkListing final : public StorageTask {
+  public:
+    /// A slice ends at the first mark that is so much later than its beginning.
+    static constexpr std::int64_t kSliceMs = 250;
+
+    /// The subject's time is ignored.
+    MarkListing(StorageHub& hub, const MarkSearch::Subject& subject, std::int64_t from);
+
+    /// When it is done. The last slice reaches as far as the marks that were read can tell. There is none if
+    /// the segment has no marks.
+    [[nodiscard]] const std::vector<Slice>& slices() const { return slices_; }
+    /// Where the segment or the recording ends.
+    [[nodiscard]] std::int64_t end() const { return end_; }
+
+  private:
+    enum class State : std::uint8_t { kSearch, kOpen, kRead, kClose };
+
+    void step() override;
+    void on_answer(port::StorageCompletion& completion) override;
+    void take_marks(std::size_t count);
+
+    const std::int64_t recording_id_;
+    const std::int64_t from_;
+    const std::int64_t base_;
+    const std::int64_t end_;
+    MarkSearch search_;
+    State state_ = State::kSearch;
+    port::FileHandle file_ = port::FileHandle::kNone;
+    std::uint64_t first_slot_ = 0;
+    std::vector<MarkBytes> marks_;
+    std::vector<Slice> slices_;
+};
+
+}  // namespace fulmar::archive
