@@ -297,7 +297,9 @@ void Replays::on_event(const ReplayerEvent& event) {
             context_.report(ErrorCode::kGeneric, replay.session->error());
         }
     }
-    if (replay.session->outcome() != Outcome::kCompleted) {
+    // A topic's reader asks again, and needs the sound messages before the damage.
+    if (replay.session->outcome() != Outcome::kCompleted &&
+        !(replay.is_of_topic && replay.session->damage())) {
         replay.publication->revoke();
     }
     end(replay);

@@ -111,16 +111,16 @@ class ArchiveDamage(ArchiveTest):
 
     def test_a_topics_replay_goes_on_at_the_next_sound_block_and_fails_at_its_end(self):
         self.topic_of_small_blocks(30)
-        for number in 10, 11, 12:
+        for number in 10, 11, 12, 20:
             self.flip('0-0.rec', (number - 1) * FRAME + 32)
         replay = self.verb('replay', '--topic', 't', status=1)
-        self.assertEqual(replay.stdout, numbers(1, 9) + numbers(13, 30))
-        self.assertEqual(replay.stderr.count('are missing'), 1, replay.stderr)
-        self.assertIn(f'lacks {3 * FRAME} bytes', replay.stderr.splitlines()[-1])
-        self.assertIn({'messages': 27, 'pass': False}, self.lines('replay', '--topic', 't', status=1))
+        self.assertEqual(replay.stdout, numbers(1, 9) + numbers(13, 19) + numbers(21, 30))
+        self.assertEqual(replay.stderr.count('are missing'), 2, replay.stderr)
+        self.assertIn(f'lacks {4 * FRAME} bytes', replay.stderr.splitlines()[-1])
+        self.assertIn({'messages': 26, 'pass': False}, self.lines('replay', '--topic', 't', status=1))
         self.assertEqual(self.verb('replay', '--topic', 't', '--count', '9').stdout, numbers(1, 9))
         self.refused('replay', '0', words=[f'positions {9 * FRAME} to {12 * FRAME} '])
-        self.assertEqual(self.verb('replay', '0', '--from', str(12 * FRAME)).stdout, numbers(13, 30))
+        self.assertEqual(self.verb('replay', '0', '--from', str(20 * FRAME)).stdout, numbers(21, 30))
 
     def test_without_checksums_a_topics_replay_goes_on_at_the_next_term(self):
         self.archive('archive', None, '--topics', 't.channel=aeron:ipc?term-length=64k')

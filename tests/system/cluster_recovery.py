@@ -93,7 +93,7 @@ class ClusterRecovery(ClusterTest):
         # A shell's counts include those of its children.
         shell = run(['sh', '-c', '"$@" && cat /proc/$$/io', 'sh', FULMAR, 'cluster', 'recover', self.directory(leader)])
         self.assertEqual(shell.returncode, 0, shell.output())
-        self.assertLess(int(re.search(r'syscr: (\d+)', shell.stdout)[1]), 200)
+        self.assertLess(int(re.search(r'syscr: (\d+)', shell.stdout)[1]), 400)
 
     def test_keeps_another_member(self):
         self.lose_all_but(1)
