@@ -30,6 +30,9 @@ fuzz_targets = {
     'sealed_port': [stand_in_dep, packet_loop_dep],
     'sidecar': [archive_dep],
     'storage_fault_spec': [storage_fault_dep],
+    'time_marks': [archive_dep, storage_memory_dep],
+    'topic_cursor': [archive_client_dep],
+    'topic_notes': [archive_server_dep],
     'uri': [config_dep],
 }
 
