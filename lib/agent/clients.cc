@@ -55,9 +55,9 @@ void Clients::on_keepalive(std::int64_t client_id) {
     }
 }
 
-void Clients::on_topic(std::int64_t client_id) {
+void Clients::allow_stops(std::int64_t client_id) {
     if (Client* client = find(client_id)) {
-        client->has_topic = true;
+        client->may_stop = true;
     }
 }
 
@@ -95,7 +95,7 @@ Clients::Life Clients::life_of(Client& client, Instant now, std::int64_t epoch_m
     if (!has_timed_out) {
         return exists.value_or(true) ? Life::kFine : Life::kOver;
     }
-    return client.has_topic && exists.value_or(false) ? Life::kStoppedWithTopic : Life::kOver;
+    return client.may_stop && exists.value_or(false) ? Life::kStopped : Life::kOver;
 }
 
 void Clients::announce_timeout(const Client& client) {

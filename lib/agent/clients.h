@@ -25,8 +25,8 @@ class Clients {
     /// A client is known from its first add command on. errors: kGeneric when there are too many.
     [[nodiscard]] Status admit(std::int64_t client_id);
     void on_keepalive(std::int64_t client_id);
-    /// The client reads or writes a topic.
-    void on_topic(std::int64_t client_id);
+    /// The client outlives a stop of its process, as long as nobody has to wait for it.
+    void allow_stops(std::int64_t client_id);
     void on_close(std::int64_t client_id);
     /// Nobody is taken to be silent since before now: it was the driver that stood still.
     void restart_liveness();
@@ -36,7 +36,7 @@ class Clients {
     int release_closed(Release&& release);
     /// The same for each that has fallen silent, except where is_busy(client_id): it waits for us. Call
     /// often: it looks at each client once in a timer interval, or in kLookInterval with signs of life.
-    /// A topic's client may be silent for as long as its process exists, unless can_delay(client_id).
+    /// One that may stop may be silent for as long as its process exists, unless can_delay(client_id).
     template <class IsBusy, class CanDelay, class Release>
     void release_silent(
         Instant now, std::int64_t epoch_ms, IsBusy&& is_busy, CanDelay&& can_delay, Release&& release);
@@ -51,9 +51,9 @@ class Clients {
         bool is_closed = false;
         bool rings = true;
         bool has_life_sign = false;
-        bool has_topic = false;
+        bool may_stop = false;
     };
-    enum class Life : std::uint8_t { kFine, kStoppedWithTopic, kOver };
+    enum class Life : std::uint8_t { kFine, kStopped, kOver };
 
     [[nodiscard]] Client* find(std::int64_t client_id);
     [[nodiscard]] Life life_of(Client& client, Instant now, std::int64_t epoch_ms) const;

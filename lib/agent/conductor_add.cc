@@ -9,13 +9,6 @@
 #include "transport/claim_room.h"
 
 namespace fulmar::agent {
-namespace {
-
-/// Aeron's services write their snapshots on this IPC stream. Many lose state at back pressure, which Aeron's
-/// driver has only after half a term.
-constexpr std::int32_t kServiceSnapshotStream = 106;
-
-}  // namespace
 
 void Conductor::advance_add(PendingAdd& add) {
     FULMAR_SIM_ASSERT(add.task_id == 0, "an add takes no step while it waits for the resource agent");
@@ -256,8 +249,8 @@ Result<AddStep> Conductor::step_raw(PendingAdd& add) {
 
 void Conductor::add_subscription(const PendingAdd& add, ReceiveChannelEndpoint* endpoint) {
     SubscriptionState& subscription = subscriptions_.add(add, endpoint);
-    if (subscription.is_of_topic) {
-        clients_.on_topic(add.client_id);
+    if (subscription.traits.delays_nobody) {
+        clients_.allow_stops(add.client_id);
     }
     services_.events.send(layout::EventType::kSubscriptionReady,
         layout::SubscriptionReady{
@@ -313,9 +306,9 @@ Result<AddStep> Conductor::create_publication_log(PendingAdd& add, std::int32_t 
     if (add.params.sparse.value_or(options_.sparse_terms)) {
         const std::int64_t start = start_position(add, term_length);
         // The conductor takes no pages for the first limit.
-        const bool needs_window = add.params.is_ipc() && add.stream_id == kServiceSnapshotStream;
-        const std::int64_t limit = start + std::min<std::int64_t>(term_length / 2,
-                                               needs_window ? INT64_MAX : layout::LogPages::kAheadMax);
+        const std::int64_t limit =
+            start + std::min<std::int64_t>(term_length / 2,
+                        add.traits.has_full_window ? INT64_MAX : layout::LogPages::kAheadMax);
         first_pages = {term_length, start, limit + transport::claim_room(term_length)};
     }
     add.task_id =

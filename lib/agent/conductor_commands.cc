@@ -197,6 +197,7 @@ void Conductor::on_add(PendingAdd add) {
     }
     if (usable) {
         add.params = std::move(params).value();
+        add.traits = config::traits_of(add.params, add.stream_id);
         usable = choose_link(services_, add);
     }
     if (!usable) {

@@ -47,6 +47,7 @@ struct ConductorContext {
     ring::ShmMpscRing commands;
     ring::BroadcastTransmitter events;
     observe::CountersManager* counters = nullptr;
+    std::span<std::byte> counter_values;
     transport::SystemCounters system;
     observe::Counter stalls;  ///< how often our own process stood still
     /// Hears what is no error and yet worth a line to the user.
@@ -90,6 +91,7 @@ class ConductorServices {
           prng(context.seed, 1),
           clock_(context.clock),
           counters_(context.counters),
+          counter_values_(context.counter_values),
           errors_(context.errors),
           history_(context.history) {}
     ConductorServices(const ConductorServices&) = delete;
@@ -111,6 +113,11 @@ class ConductorServices {
         if (id != layout::kNullCounterId) {
             counters_->free(id, epoch_ms());
         }
+    }
+    void set_reference_id(std::int32_t id, std::int64_t reference_id) {
+        base::store_relaxed<std::int64_t>(
+            &counter_values_[static_cast<std::size_t>(id) * layout::kCounterValueLength],
+            layout::counter_value_field::kReferenceId, reference_id);
     }
     void free_counters(std::vector<std::int32_t>& ids) {
         for (const std::int32_t id : ids) {
@@ -172,6 +179,7 @@ class ConductorServices {
   private:
     port::Clock* clock_;
     observe::CountersManager* counters_;
+    std::span<std::byte> counter_values_;
     DriverErrors* errors_;
     observe::History* history_;
 };

@@ -2,7 +2,7 @@
 /// of packets. With one burst read per cycle, the queues would drop most answers, and the repairs would add
 /// to the load (lib/decisions/0073).
 ///
-/// Streams with config::kServiceAlias come first in each cycle. Beside such streams the others send only a
+/// Streams with priority come first in each cycle. Beside such streams the others send only a
 /// fixed number of packets, and the next cycle goes on where that one has stopped (lib/decisions/0147).
 /// threads: one agent.  Bounds: memory is taken in add(), and none in a duty cycle.
 #pragma once
@@ -40,26 +40,26 @@ int read_bursts(ReadBurst&& read_burst) {
 template <class Stream>
 class Crowd {
   public:
-    /// packets_max: what the streams of clients may send in one cycle. The last turn may exceed it.
+    /// packets_max: what the streams without priority may send in one cycle. The last turn may exceed it.
     Crowd(const CrowdOptions& options, int packets_max) : options_(options), packets_max_(packets_max) {}
 
     /// streams: how many there are with this one.
     void add(Stream& stream, std::size_t streams) {
         round_.reserve(std::bit_ceil(streams));
-        if (stream.options().is_of_service) {
-            service_.push_back(&stream);
+        if (stream.options().has_priority) {
+            prior_.push_back(&stream);
         }
     }
     void remove(Stream& stream) {
         std::erase(round_, &stream);
-        std::erase(service_, &stream);
+        std::erase(prior_, &stream);
     }
 
     [[nodiscard]] bool is_formed_by(const std::vector<Stream*>& active) const {
         return active.size() >= options_.streams_min;
     }
 
-    [[nodiscard]] bool is_limited() const { return !service_.empty(); }
+    [[nodiscard]] bool is_limited() const { return !prior_.empty(); }
     /// All calls of serve() from here to the next call share one limit.
     void begin_cycle() { left_ = packets_max_; }
 
@@ -68,7 +68,7 @@ class Crowd {
     template <class Turn, class Read>
     int serve(const std::vector<Stream*>& active, Turn&& turn, Read&& read) {
         int sent = 0;
-        for (Stream* stream : service_) {
+        for (Stream* stream : prior_) {
             sent += stream->turn.is_resting ? 0 : turn(*stream);
         }
         if (round_.empty() && !active.empty()) {
@@ -80,7 +80,7 @@ class Crowd {
         while (!round_.empty() && (left_ > 0 || !is_limited())) {
             Stream& stream = *round_.back();
             round_.pop_back();
-            const int packets = stream.turn.is_resting || stream.options().is_of_service ? 0 : turn(stream);
+            const int packets = stream.turn.is_resting || stream.options().has_priority ? 0 : turn(stream);
             left_ -= packets;
             sent += packets;
             if (sent >= options_.packets_between_reads) {
@@ -98,7 +98,7 @@ class Crowd {
     std::ptrdiff_t first_ = 0;  ///< Each round begins with another stream.
     /// The streams that await their turn, the next one last. Waking and resting reorder the active ones.
     std::vector<Stream*> round_;
-    std::vector<Stream*> service_;
+    std::vector<Stream*> prior_;
 };
 
 }  // namespace fulmar::agent

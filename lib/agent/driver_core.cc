@@ -92,6 +92,7 @@ Status DriverCore::start() {
     context.commands = commands;
     context.events = events;
     context.counters = &counters_;
+    context.counter_values = files_.cnc.counter_values();
     context.system = system_;
     context.stalls = stalls_;
     context.on_notice = parts_.on_notice;

@@ -11,6 +11,7 @@
 #include "agent/channel_endpoint.h"
 #include "agent/log_files.h"
 #include "config/channel_params.h"
+#include "config/stream_traits.h"
 #include "fulmar/time.h"
 #include "layout/events.h"
 #include "observe/counters.h"
@@ -54,6 +55,7 @@ struct UntetheredTimeouts {
 struct PublicationState {
     std::string channel;  ///< as its first client wrote it
     config::ChannelParams params;
+    config::StreamTraits traits;
     std::int64_t registration_id = 0;
     std::int64_t client_id = 0;  ///< its first client's, for the counters
     std::int32_t stream_id = 0;
@@ -71,7 +73,6 @@ struct PublicationState {
 struct NetworkPublicationState : PublicationState {
     SendChannelEndpoint* endpoint = nullptr;
     std::unique_ptr<transport::NetworkPublication> core;
-    bool is_feed = false;        ///< a member's feed, or its stand-in
     bool announced_end = false;  ///< spies heard ON_UNAVAILABLE_IMAGE
     bool is_end_told = false;    ///< to the sender, which may rest
     bool removing = false;       ///< the sender was told; waiting for released_by_sender
@@ -122,6 +123,7 @@ struct ImageState {
 struct SubscriptionState {
     std::string channel;
     config::ChannelParams params;
+    config::StreamTraits traits;
     std::int64_t registration_id = 0;
     std::int64_t destination_id = -1;  ///< of the command that added the destination; -1: is none
     std::int64_t client_id = 0;
@@ -129,12 +131,11 @@ struct SubscriptionState {
     ReceiveChannelEndpoint* endpoint = nullptr;  ///< null for IPC and spies
     std::string spied_channel;                   ///< of a spy: canonical form of what it listens to
     bool reliable = true;
-    bool is_of_service = false;
-    bool is_feed = false;
-    bool is_of_topic = false;  ///< Only an archive sends to it, and no other reader waits for it.
     bool rejoin = true;
-    Tether tether = Tether::kTethered;  ///< of its new links
-    bool awaits_response = false;       ///< its session is not known yet
+    Tether tether = Tether::kTethered;           ///< of its new links
+    bool awaits_response = false;                ///< its session is not known yet
+    bool is_left_behind = false;                 ///< A stream's patience with it is over.
+    std::vector<std::int32_t> kept_counter_ids;  ///< Its client may still write them. Freed with it.
 
     [[nodiscard]] bool wants_session(std::int32_t session_id) const {
         return params.session_id ? *params.session_id == session_id : !awaits_response;

@@ -310,8 +310,8 @@ void Images::create(Instant now, const PendingImage& pending, LogFile log_file) 
     options.receiver_id = endpoint.receiver_id;
     options.group_tag = endpoint.group_tag;
     options.reliable = subscription.reliable;
-    options.is_of_service = subscription.is_of_service;
-    options.is_feed = subscription.is_feed;
+    options.has_priority = subscription.traits.has_priority;
+    options.path_timeout = subscription.traits.path_timeout;
     options.nak_delay = subscription.params.nak_delay.value_or(services_.options.nak_delay);
     options.nak_retry = asked.nak_delay ? std::max(*asked.nak_delay, kNakDelayMin) * kNakRetryRatio
                                         : services_.options.nak_retry;

@@ -7,7 +7,6 @@
 #include "agent/publication_setup.h"
 #include "base/assert.h"
 #include "base/plant.h"
-#include "config/aliases.h"
 #include "layout/counter_keys.h"
 #include "layout/log_buffer.h"
 
@@ -195,10 +194,8 @@ Result<NetworkPublicationState*> NetworkPublications::create(PendingAdd& add, Se
     command.publication = publication.core.get();
     services_.to_sender.send(command);
     publications_.push_back(std::move(owned));
-    publication.is_feed =
-        core_options.is_of_service && publication.params.control_mode == config::ControlMode::kDynamic;
-    if (publication.is_feed) {
-        feeds_.push_back(&publication);
+    if (publication.traits.is_broadcast) {
+        broadcasts_.push_back(&publication);
     }
     index_.add(publication, &endpoint);
     by_endpoint_.add(&endpoint, publication);
@@ -231,10 +228,9 @@ transport::NetworkPublicationOptions NetworkPublications::options_of(
     options.spies_simulate_connection = spies_simulate_connection(defaults, add);
     options.setup_interval = defaults.setup_interval;
     options.heartbeat_interval = defaults.heartbeat_interval;
-    options.may_pause = add.params.alias == config::kIdleAlias;
-    options.is_of_service = add.params.alias == config::kServiceAlias && !FULMAR_PLANTED(kLongMemberTurn);
-    options.is_hidden = options.is_of_service && add.params.control_mode == config::ControlMode::kDynamic &&
-                        add.params.session_id == config::kStandInSessionId;
+    options.may_pause = add.traits.may_pause;
+    options.has_priority = add.traits.has_priority && !FULMAR_PLANTED(kLongMemberTurn);
+    options.is_hidden = add.traits.is_hidden;
     options.connection_timeout = defaults.publication_connection_timeout;
     options.unblock_timeout = defaults.publication_unblock_timeout;
     options.linger_timeout = add.params.linger.value_or(defaults.publication_linger_timeout);
@@ -274,7 +270,7 @@ void NetworkPublications::advance(NetworkPublicationState& publication, Instant 
     }
 }
 
-/// A member does not fill a feed for which nobody asks.
+/// A publisher need not fill a stream for which nobody asks.
 void NetworkPublications::show_askers(const NetworkPublicationState& publication) const {
     std::int64_t count = publication.endpoint->destination_count.get_relaxed();
     for (const SubscriptionState* each : subscriptions_.candidates_for(publication)) {
@@ -290,8 +286,8 @@ bool NetworkPublications::are_mostly_idle() const {
 }
 
 int NetworkPublications::reap(Instant now) {
-    for (const NetworkPublicationState* feed : feeds_) {
-        show_askers(*feed);
+    for (const NetworkPublicationState* broadcast : broadcasts_) {
+        show_askers(*broadcast);
     }
     int work = 0;
     turns_.take(now, publications_, [&](std::size_t i) {
@@ -325,7 +321,7 @@ int NetworkPublications::reap(Instant now) {
         index_.remove(publication);
         by_endpoint_.remove(publication);
         by_tag_.remove(publication);
-        std::erase(feeds_, &publication);
+        std::erase(broadcasts_, &publication);
         Turns::erase(publications_, i);
         ++work;
     });

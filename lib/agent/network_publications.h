@@ -55,7 +55,7 @@ class NetworkPublications {
     /// See PublisherLimits.
     void look_at_all_limits() { limits_.look_at_all(); }
     [[nodiscard]] bool owes_looks() const { return limits_.owes_looks(); }
-    /// Whether there are publications, and all are connected and marked with config::kIdleAlias.
+    /// Whether there are publications, and all are connected and may pause.
     [[nodiscard]] bool are_mostly_idle() const;
     /// Advances the life cycles of publications, of many some in turn. Returns work done.
     int reap(Instant now);
@@ -82,9 +82,8 @@ class NetworkPublications {
     SubscriberLinks& spies_;
     const Subscriptions& subscriptions_;
     std::vector<std::unique_ptr<NetworkPublicationState>> publications_;
-    /// Members' feeds and their stand-ins. A reader may wait for their count of askers, so they take no
-    /// turns.
-    std::vector<const NetworkPublicationState*> feeds_;
+    /// A reader may wait for their count of askers, so they take no turns.
+    std::vector<const NetworkPublicationState*> broadcasts_;
     PublicationIndex<NetworkPublicationState> index_;
     Index<const SendChannelEndpoint*, NetworkPublicationState> by_endpoint_;
     Index<std::int64_t, NetworkPublicationState> by_tag_;

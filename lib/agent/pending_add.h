@@ -10,6 +10,7 @@
 #include "agent/channel_endpoint.h"
 #include "agent/conductor_services.h"
 #include "config/channel_params.h"
+#include "config/stream_traits.h"
 #include "port/packet_port.h"
 #include "port/resolver.h"
 
@@ -32,6 +33,7 @@ struct PendingAdd {
     std::int32_t stream_id = 0;
     std::string channel;
     config::ChannelParams params;
+    config::StreamTraits traits;
     port::LinkRequest link;
     const LinkPeer* requester = nullptr;  ///< of a response: the peer that it answers
 

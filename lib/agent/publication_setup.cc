@@ -67,6 +67,7 @@ void describe_publication(ConductorServices& services, PendingAdd& add, Publicat
         "a publication is made when its add has a session and a log");
     publication.channel = add.channel;
     publication.params = add.params;
+    publication.traits = add.traits;
     publication.registration_id = add.correlation_id;
     publication.client_id = add.client_id;
     publication.stream_id = add.stream_id;

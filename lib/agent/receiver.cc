@@ -219,8 +219,7 @@ int Receiver::transmit(Instant now) {
             continue;
         }
         // A crowd comes this way too, in a cycle that has received a single packet.
-        if (work >= kClientPacketsMax && crowd_.is_limited() && !image->options().is_of_service)
-            [[unlikely]] {
+        if (work >= kClientPacketsMax && crowd_.is_limited() && !image->options().has_priority) [[unlikely]] {
             continue;
         }
         work += transmit(now, *image);

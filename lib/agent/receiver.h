@@ -142,7 +142,7 @@ class Receiver {
     transport::Schedule<transport::Image> images_;
     std::vector<std::pair<transport::Image*, Instant>> at_rest_;  ///< of one duty cycle
     static constexpr int kClientPacketsMax = 64;
-    /// Beside the service, one cycle asks so many unknown senders for their setups. The others send again.
+    /// Beside priority, one cycle asks so many unknown senders for their setups. The others send again.
     static constexpr int kSetupRequestsMax = 32;
     int setup_requests_left_ = 0;
     Crowd<transport::Image> crowd_{context_.crowd, kClientPacketsMax};

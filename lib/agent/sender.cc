@@ -237,13 +237,13 @@ inline int Sender::turn_in_crowd(Instant now, transport::NetworkPublication& pub
     if (publication.is_quiet(now)) {
         return 0;
     }
-    const bool is_of_client = !publication.options().is_of_service;
-    if (is_of_client) {
+    const bool is_ordinary = !publication.options().has_priority;
+    if (is_ordinary) {
         collected_.before_turn(*Transport::of(*publication.options().binding).queue);
     }
     const std::int64_t position = publication.sender_position();
     const int sent = transmit(now, publication);
-    if (is_of_client && !batch_.empty() && publication.sender_position() != position) {
+    if (is_ordinary && !batch_.empty() && publication.sender_position() != position) {
         collected_.on_sent();
     }
     // It rests at once, so that a NAK which is read later in this cycle wakes it again.
@@ -470,7 +470,7 @@ void Sender::on_datagram(
             const wire::RttMeasurement request = wire::read_rtt_measurement(packet.bytes);
             if (auto* publication = find(request.session_id, request.stream_id);
                 publication != nullptr &&
-                (!crowd_.is_limited() || publication->options().is_of_service || answers_left_-- > 0)) {
+                (!crowd_.is_limited() || publication->options().has_priority || answers_left_-- > 0)) {
                 replies_.clear();
                 publication->on_rtt_measurement(request, packet.binding,
                     endpoint.is_multicast() ? endpoint.destination : packet.source, replies_);

@@ -56,7 +56,7 @@ SubscribedStream::Description SubscribedStream::describe() const {
 
 bool SubscribedStream::may_wait_for(std::int64_t client_id) const {
     const auto* spied = std::get_if<NetworkPublicationState*>(&stream_);
-    return spied == nullptr || !(*spied)->is_feed || (*spied)->client_id == client_id;
+    return spied == nullptr || !(*spied)->traits.is_broadcast || (*spied)->client_id == client_id;
 }
 
 bool SubscribedStream::is_active() const {

@@ -44,7 +44,7 @@ class SubscribedStream {
     [[nodiscard]] bool is_image() const { return std::holds_alternative<ImageState*>(stream_); }
     [[nodiscard]] bool is_active() const;
     [[nodiscard]] const UntetheredTimeouts& untethered() const;
-    /// A member's feed waits for no other client's spy, which would stop it for all its readers.
+    /// A broadcast waits for no other client's spy, which would stop it for all its readers.
     [[nodiscard]] bool may_wait_for(std::int64_t client_id) const;
 
     // `readers` are an image's; of publications they are not looked at.

@@ -1,6 +1,7 @@
 #include "agent/subscriber_links.h"
 
 #include <algorithm>
+#include <atomic>
 #include <string>
 #include <utility>
 
@@ -33,7 +34,8 @@ const SubscriptionState* SubscriberLinks::oldest_reader(const SubscribedStream& 
 }
 
 void SubscriberLinks::add(SubscriptionState& subscription, const SubscribedStream& stream) {
-    if (try_add(subscription, stream)) {
+    // A hung reader would stop each new stream once. An image ends without a reader, so it needs this one.
+    if ((subscription.is_left_behind && !stream.is_image()) || try_add(subscription, stream)) {
         return;
     }
     const SubscribedStream::Description described = stream.describe();
@@ -96,13 +98,21 @@ void SubscriberLinks::remove_subscription(const SubscriptionState& subscription)
     while (const Link* link = by_subscription_.newest(&subscription)) {
         remove(*link);
     }
+    for (const std::int32_t id : subscription.kept_counter_ids) {
+        services_.free_counter(id);
+    }
     std::erase_if(waiting_, [&](const Waiting& waiting) { return waiting.subscription == &subscription; });
 }
 
 void SubscriberLinks::remove(const Link& link) {
     link.stream.remove_reader(services_, link.position);
-    // The receiver may read the value once more; the id rests long enough before it is used again.
-    services_.free_counter(link.position.id());
+    if (link.subscription->is_left_behind && link.tether == Tether::kResting && !link.stream.is_image()) {
+        // Its process may have been stopped just before it stores a position.
+        link.subscription->kept_counter_ids.push_back(link.position.id());
+    } else {
+        // The receiver may read the value once more; the id rests long enough before it is used again.
+        services_.free_counter(link.position.id());
+    }
     by_stream_.remove(link);
     by_subscription_.remove(link);
     if (next_checked_ && *next_checked_ != untethered_.all().end() && **next_checked_ == &link) {
@@ -160,7 +170,7 @@ void SubscriberLinks::check_untethered(Instant now) {
         const auto is_over = [&](Duration timeout) { return now - link.tether_since >= timeout; };
         if (has_short_timeout(link)) {
             constexpr std::int64_t kChecksPerTimeout = 5;
-            check_at_ = std::min(check_at_, now + link.stream.untethered().window_limit / kChecksPerTimeout);
+            check_at_ = std::min(check_at_, now + window_limit_of(link) / kChecksPerTimeout);
         }
         if (link.tether == Tether::kActive) {
             check_active(now, link);  // Without a linger, the next step follows at once.
@@ -182,7 +192,8 @@ void SubscriberLinks::check_untethered(Instant now) {
                 break;
             case Tether::kResting:
                 // A stream that ends takes nobody back, but gets rid of who lags as before.
-                if (link.stream.is_active() && is_over(link.stream.untethered().resting) && come_back(link)) {
+                if (!link.subscription->is_left_behind && link.stream.is_active() &&
+                    is_over(link.stream.untethered().resting) && come_back(link)) {
                     link.tether = Tether::kActive;
                     link.tether_since = now;
                 }
@@ -194,23 +205,44 @@ void SubscriberLinks::check_untethered(Instant now) {
     }
 }
 
+Duration SubscriberLinks::window_limit_of(const Link& link) {
+    return link.subscription->traits.patience.value_or(link.stream.untethered().window_limit);
+}
+
 bool SubscriberLinks::has_short_timeout(const Link& link) const {
-    return link.stream.untethered().window_limit < services_.options.timer_interval;
+    return link.subscription->traits.patience ||
+           link.stream.untethered().window_limit < services_.options.timer_interval;
 }
 
 void SubscriberLinks::check_active(Instant now, Link& link) {
     const std::int64_t position = link.position.get_acquire();
     const bool stands_still = std::exchange(link.seen_position, position) == position;
+    const bool has_patience = link.subscription->traits.patience.has_value();
     const bool lags = position <= link.stream.lag_limit(readers_of(link.stream)) ||
-                      (stands_still && link.stream.is_end_held_by(position));
+                      (stands_still && (has_patience ? position < link.stream.newest_position()
+                                                     : link.stream.is_end_held_by(position)));
     if (!link.is_watched || !lags) {
         link.is_watched = true;
         link.tether_since = now;
-    } else if (now - link.tether_since >= link.stream.untethered().window_limit) {
+    } else if (now - link.tether_since >= window_limit_of(link)) {
+        link.tether_since = now;
+        if (has_patience) {
+            return leave_behind(link);
+        }
         announce_end(link);
         link.tether = Tether::kLinger;
-        link.tether_since = now;
     }
+}
+
+/// No linger is long enough for a stopped process. So the reader copies, and then looks for the mark.
+void SubscriberLinks::leave_behind(Link& link) {
+    services_.set_reference_id(link.position.id(), config::kLeftBehind);
+    // SYNC(position.left_behind): release; whoever sees a frame zeroed or overwritten also sees the mark.
+    std::atomic_thread_fence(std::memory_order_release);
+    announce_end(link);
+    link.stream.rest_reader(services_, link.position);
+    link.tether = Tether::kResting;
+    link.subscription->is_left_behind = true;
 }
 
 /// Where the others are, but not where it has been before. False: there is no room for it at the moment.

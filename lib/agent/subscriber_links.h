@@ -3,6 +3,8 @@
 ///
 /// A subscription may be untethered: when it lags behind for too long, its client is told that the image is
 /// over; a while later it holds nobody back any more; and after a rest it comes back where the others are.
+/// One with a patience of its own (config::StreamTraits) holds nobody back from the moment that it is told,
+/// and never comes back.
 /// threads: the conductor.
 #pragma once
 
@@ -73,8 +75,10 @@ class SubscriberLinks {
     void announce(const Link& link);
     void announce_end(const Link& link);
     void remove(const Link& link);
+    [[nodiscard]] static Duration window_limit_of(const Link& link);
     [[nodiscard]] bool has_short_timeout(const Link& link) const;
     void check_active(Instant now, Link& link);
+    void leave_behind(Link& link);
     [[nodiscard]] bool come_back(const Link& link);
 
     ConductorServices& services_;

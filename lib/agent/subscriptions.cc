@@ -4,7 +4,6 @@
 
 #include "agent/endpoint_table.h"
 #include "base/plant.h"
-#include "config/aliases.h"
 
 namespace fulmar::agent {
 
@@ -50,12 +49,10 @@ SubscriptionState& Subscriptions::add(const PendingAdd& add, ReceiveChannelEndpo
     subscription.stream_id = add.stream_id;
     subscription.endpoint = endpoint;
     subscription.reliable = add.params.reliable.value_or(options.reliable);
-    subscription.is_of_service = add.params.alias == config::kServiceAlias;
-    subscription.is_feed = add.params.alias == config::kFeedAlias;
-    subscription.is_of_topic =
-        add.params.alias == config::kTopicReplayAlias || add.stream_id == config::kTopicAnswersStream;
+    subscription.traits = add.traits;
     subscription.rejoin = add.params.rejoin.value_or(options.rejoin);
-    subscription.tether = add.params.tether.value_or(options.tether) ? Tether::kTethered : Tether::kActive;
+    const bool is_tethered = add.params.tether.value_or(options.tether) && !add.traits.patience;
+    subscription.tether = is_tethered ? Tether::kTethered : Tether::kActive;
     subscription.awaits_response = add.params.is_response() && !add.params.session_id;
     if (add.params.is_spy) {
         subscription.spied_channel = canonical_of(add);

@@ -38,7 +38,8 @@ class Subscriptions {
 
     /// Returns whether a publisher may have to wait for this client.
     [[nodiscard]] bool can_delay_others(std::int64_t client_id) const {
-        return by_client_.oldest(client_id, [](const auto& each) { return !each.is_of_topic; }) != nullptr;
+        return by_client_.oldest(client_id, [](const auto& each) { return !each.traits.delays_nobody; }) !=
+               nullptr;
     }
 
     /// errors: kInvalidChannel when another subscription to the stream shares the endpoint and contradicts.

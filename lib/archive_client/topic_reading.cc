@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "archive_client/channels.h"
 #include "base/finally.h"
 #include "base/looks.h"
 #include "base/plant.h"
@@ -20,10 +19,6 @@ using archive::RunState;
 constexpr std::int64_t kFrameLengthMax = 64 * 1024;
 /// The archive decides sooner whether a stream goes on, unless it waits for a writer to fill a hole.
 constexpr std::int64_t kUndecidedWaitMs = 3000;
-
-bool is_of_run(const Image& image, const RunFacts& run) {
-    return image.session_id() == run.session_id && image.initial_term_id() == run.initial_term_id;
-}
 
 const char* why_missing(GapCause cause) {
     switch (cause) {
@@ -225,7 +220,7 @@ bool TopicReading::review(Tracks::iterator entry, const RunFacts& run, Instant n
             return true;
         }
         replays_.stop(track);
-    } else if (live_image_of(track, run) != nullptr) {
+    } else if (live_.image_of(track, run) != nullptr) {
         if (track.request == -1) {
             replays_.stop(track);
         } else {
@@ -337,49 +332,11 @@ void TopicReading::start_next() {
     }
 }
 
-void TopicReading::join_live() {
-    const TopicSummary& topic = link_.topic().summary;
-    const bool is_local = link_.is_local();
-    const bool is_ipc = topic.channel.starts_with("aeron:ipc");
-    const std::string channel = (is_local && !is_ipc && !topic.is_remote ? "aeron-spy:" : "") + topic.channel;
-    Status joined = live_.look();
-    if (channel != live_channel_ && !topic.channel.empty() && is_caught_up()) {
-        live_channel_ = channel;
-        if (config::is_raw_channel(channel)) {
-            live_ = {};  // Each subscription of a raw channel has positions of its own.
-            return;
-        }
-        joined = is_ipc && !is_local ? fail(ErrorCode::kGeneric, "it is in another machine's memory")
-                                     : live_.ask(link_.client(), channel, topic.stream_id,
-                                           SubscriptionHandlers{[](Image&) {}, [](Image&) {}});
-    }
-    if (!joined) {
-        link_.tell("the reader follows the archive, because it cannot join " + channel + ": " +
-                   joined.error().message);
-    }
-}
-
-Image* TopicReading::live_image_of(const Track& track, const RunFacts& run) const {
-    Image* image = live_ != nullptr ? live_->image_by_session_id(run.session_id) : nullptr;
-    return image != nullptr && is_of_run(*image, run) && image->position() <= track.read_to ? image : nullptr;
-}
-
-/// A live image waits only for a replay that is about to reach it, so that no publisher waits for long.
-void TopicReading::let_live_pass() {
-    const client::ImageSet::PollScope scope(live_->image_set());
-    for (Image* image : live_->images()) {
-        const bool is_needed = std::ranges::any_of(tracks_, [&](const auto& entry) {
-            const auto& [number, track] = entry;
-            const RunFacts* run = facts_of(number);
-            const std::int64_t reach = track.has_had_image ? live_join_window(image->term_length()) : 0;
-            return track.is_started && run != nullptr && is_of_run(*image, *run) &&
-                   image->position() <= track.read_to + reach;
-        });
-        if (!is_needed) {
-            (void)image->block_poll(
-                [](std::span<const std::byte>, const BlockInfo&) {}, image->term_length());
-        }
-    }
+bool TopicReading::awaits(const Image& live_image) const {
+    return std::ranges::any_of(tracks_, [&](const auto& entry) {
+        const RunFacts* run = entry.second.is_started ? facts_of(entry.first) : nullptr;
+        return run != nullptr && LiveStream::is_awaited(live_image, entry.second, *run);
+    });
 }
 
 void TopicReading::deliver(Track& track, std::span<const std::byte> frame, const Header& header) {
@@ -410,13 +367,13 @@ int TopicReading::read(Tracks::value_type& entry, int frame_limit) {
     if (run == nullptr) {
         return 0;
     }
-    const bool is_live = live_image_of(track, *run) != nullptr;
-    Subscription* source = is_live ? live_.get() : replays_.subscription();
+    const bool is_live = live_.image_of(track, *run) != nullptr;
+    Subscription* source = is_live ? live_.subscription() : replays_.subscription();
     if (source == nullptr) {
         return 0;
     }
     const client::ImageSet::PollScope scope(source->image_set());
-    Image* image = is_live ? live_image_of(track, *run) : replays_.image_of(track);
+    Image* image = is_live ? live_.image_of(track, *run) : replays_.image_of(track);
     if (image == nullptr) {
         return 0;
     }
@@ -424,13 +381,14 @@ int TopicReading::read(Tracks::value_type& entry, int frame_limit) {
     at_hand_.run = number;
     const Header::Stream stream{run->session_id, link_.topic().summary.stream_id, run->initial_term_id,
         image->position_bits_to_shift()};
-    const int frames = image->bounded_poll(
-        [this, &stream, &at = track](std::span<const std::byte> frame, const Header& header) {
-            if (header.position() > at.resume) {
-                deliver(at, frame, Header(header.frame(), header.frame_length(), header.position(), stream));
-            }
-        },
-        track.limit, frame_limit);
+    const auto on_frame = [this, &stream, &at = track](
+                              std::span<const std::byte> frame, const Header& header) {
+        if (header.position() > at.resume) {
+            deliver(at, frame, Header(header.frame(), header.frame_length(), header.position(), stream));
+        }
+    };
+    const int frames = is_live ? live_.poll(*image, on_frame, frame_limit)
+                               : image->bounded_poll(on_frame, track.limit, frame_limit);
     track.read_to = std::max(track.read_to, image->position());
     return frames;
 }
@@ -446,7 +404,7 @@ int TopicReading::poll(int frame_limit) {
     const Instant now = link_.client().now();
     link_.poll(now);
     if (link_.error()) {
-        live_ = {};
+        live_.leave();
         return 0;
     }
     is_settled_ = true;
@@ -461,7 +419,7 @@ int TopicReading::poll(int frame_limit) {
         merges() ? merge(now) : void();
         start_next();
         if (options_.is_live) {
-            join_live();
+            live_.join(is_caught_up());
         }
     } else if (merges()) {
         merge(now);
@@ -470,8 +428,8 @@ int TopicReading::poll(int frame_limit) {
     for (auto& entry : tracks_) {
         frames += read(entry, frame_limit);
     }
-    if (live_ != nullptr) {
-        let_live_pass();
+    if (live_.subscription() != nullptr) {
+        live_.let_pass([this](const Image& image) { return awaits(image); });
     }
     return frames;
 }

@@ -7,6 +7,7 @@
 #include <map>
 
 #include "archive_client/topic_cursor.h"
+#include "archive_client/topic_live.h"
 #include "archive_client/topic_track.h"
 #include "fulmar/topic.h"
 
@@ -65,11 +66,7 @@ class TopicReading : private TopicLink::User {
     void tell(const Gap& gap) const;
     void announce(const Track& track, const archive::RunFacts& run, bool has_come) const;
 
-    void join_live();
-    /// Returns the live image from which the track can go on, or null.
-    [[nodiscard]] Image* live_image_of(const Track& track, const archive::RunFacts& run) const;
-    void let_live_pass();
-
+    [[nodiscard]] bool awaits(const Image& live_image) const;
     int read(Tracks::value_type& entry, int frame_limit);
     void deliver(Track& track, std::span<const std::byte> frame, const Header& header);
 
@@ -85,8 +82,7 @@ class TopicReading : private TopicLink::User {
     std::int64_t earliest_ms_ = INT64_MAX;  // of the started tracks' unread messages
     Place slices_wanted_{.run = -1};
     Place at_hand_;
-    client::Requested<Subscription> live_;
-    std::string live_channel_;
+    LiveStream live_{link_};
     bool is_polling_ = false;
     bool must_start_over_ = false;
     bool is_settled_ = false;

@@ -24,6 +24,11 @@ inline constexpr std::string_view kFeedAlias = "fulmar-feed";
 inline constexpr std::int32_t kStandInSessionId = 7108;
 /// The stream is a replay for a topic's reader. An archive has a separate limit for those.
 inline constexpr std::string_view kTopicReplayAlias = "topic-reader";
+/// The subscription is a topic's live reader, which has the archive to fall back on. Our driver leaves it
+/// behind when it holds a stream back, and others keep it tethered (lib/decisions/0153).
+inline constexpr std::string_view kTopicLiveAlias = "topic-live";
+/// The reference id of such a subscription's position counter, from before its unread frames are overwritten.
+inline constexpr std::int64_t kLeftBehind = -1;
 /// Topics' readers and writers get the archive's answers on this stream, whose channel is the user's.
 inline constexpr std::int32_t kTopicAnswersStream = 7182;
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "config/aliases.h"
 #include "layout/stream_counters.h"
 
 namespace fulmar::metrics {
@@ -37,7 +38,8 @@ void StreamWatch::read(const Look& look) {
     published_.clear();
     for (const observe::CounterView& counter : look.counters()) {
         const auto of = layout::stream_of_counter(counter.type_id, counter.key);
-        if (!of) {
+        if (!of ||
+            (counter.type_id == types::kSubscriberPosition && counter.reference_id == config::kLeftBehind)) {
             continue;
         }
         Stream& stream =

@@ -45,8 +45,7 @@ struct ImageOptions {
     std::int64_t receiver_id = 0;
     std::optional<std::int64_t> group_tag;  ///< shown in status messages
     bool reliable = true;
-    bool is_of_service = false;  ///< It comes before the streams of clients (agent/crowd.h).
-    bool is_feed = false;        ///< Its subscription has config::kFeedAlias.
+    bool has_priority = false;  ///< It comes before other streams (agent/crowd.h).
     Duration nak_delay = microseconds(1);
     Duration nak_retry = microseconds(100);
     std::optional<NakBackoff::Options>
@@ -55,6 +54,7 @@ struct ImageOptions {
     /// First repeat of a status message that moved the window, in case it was lost; then ever later.
     Duration status_message_probe_delay = microseconds(500);
     Duration liveness_timeout = seconds(10);
+    std::optional<Duration> path_timeout;  ///< for one sender among several; nothing: liveness_timeout
     Instant created;
     port::Binding* binding = nullptr;  ///< where its setup came in
     port::Endpoint control;            ///< where control frames go that way

@@ -24,8 +24,6 @@ constexpr std::int32_t kFirstProbes = 3;
 constexpr Duration kLongPath = milliseconds(5);
 /// A probe that is slower than the quickest one by less than this has met no queue.
 constexpr Duration kNoQueue = milliseconds(1);
-/// A feed's reader learns so soon that one of its senders is silent.
-constexpr Duration kFeedSilence = seconds(1);
 }  // namespace
 
 void Image::poll_transmit(Instant now, TransmitBatch& batch) {
@@ -123,8 +121,7 @@ void Image::send_status_message(Instant now, TransmitBatch& batch, std::uint8_t 
     message.group_tag = options_.group_tag.value_or(0);
     const std::int32_t length =
         message.has_group_tag ? wire::kStatusMessageWithTagLength : wire::kStatusMessageLength;
-    if (paths_.size() > 1 &&
-        paths_.expire(now, options_.is_feed ? kFeedSilence : options_.liveness_timeout)) {
+    if (paths_.size() > 1 && paths_.expire(now, options_.path_timeout.value_or(options_.liveness_timeout))) {
         show_paths();
     }
     for (const ImagePaths::Path& path : paths_.all()) {

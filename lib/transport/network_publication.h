@@ -56,7 +56,7 @@ struct NetworkPublicationOptions {
     const LinkPeer* requester = nullptr;     ///< of a response: the peer of that image
     bool spies_simulate_connection = false;  ///< spies do for receivers where there are none
     bool may_pause = false;                  ///< It proposes pauses while it is idle (idle_pause.h).
-    bool is_of_service = false;              ///< It comes before the streams of clients (agent/crowd.h).
+    bool has_priority = false;               ///< It comes before other streams (agent/crowd.h).
     Duration setup_interval = milliseconds(100);
     Duration heartbeat_interval = milliseconds(100);
     /// First heartbeat after data stops, doubling up to heartbeat_interval: a lost last packet is noticed

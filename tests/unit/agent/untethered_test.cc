@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <array>
 
+#include "config/aliases.h"
 #include "driver_harness.h"
 #include "term/append.h"
 
@@ -202,6 +203,53 @@ TEST_CASE("agent: a tethered subscriber holds its stream for as long as it lags"
         CHECK(stage.ends() == 0);
         CHECK(stage.run(seconds(1)) == 0);
     }
+}
+
+TEST_CASE("agent: a subscriber with a patience is marked and left behind for good after two seconds") {
+    for (Way way : ways()) {
+        CAPTURE(std::string(way.name));
+        std::string& channel = way.channels.subscription;
+        channel = channel.starts_with(kIpc) ? kIpc + "?tether=true" : channel;
+        TetherScene stage(way.channels, "|alias=" + std::string(config::kTopicLiveAlias));
+        const auto reference = [&stage] {
+            std::optional<std::int64_t> found;
+            observe::for_each_counter(stage.reading().cnc().counter_metadata(),
+                stage.reading().cnc().counter_values(), [&](const observe::CounterView& counter) {
+                    found = counter.id == stage.slow.position.id() ? counter.reference_id : found;
+                });
+            return found;
+        };
+        CHECK(stage.run(seconds(8)) > 200'000);
+        stage.slow_reads = false;
+        stage.slow_client.forget();
+        stage.run(seconds(1));
+        CHECK(stage.run(milliseconds(400)) == 0);
+        CHECK(reference() > 0);
+        stage.run(milliseconds(1200));
+        CHECK(stage.ends() == 1);
+        CHECK(reference() == config::kLeftBehind);
+        for (int second = 0; second < 15; ++second) {
+            CHECK(stage.run(seconds(1)) > 50'000);
+        }
+        CHECK(stage.begins() == 0);
+
+        stage.publisher.send(
+            layout::CommandType::kClientClose, layout::ClientCommand{stage.publisher.id(), 0});
+        stage.run(seconds(20));
+        CHECK(reference().has_value() == (stage.other == nullptr));
+        stage.slow_client.remove(layout::CommandType::kRemoveSubscription, stage.slow.subscription);
+        (void)stage.slow_client.await(layout::EventType::kOperationSuccess, stage.all());
+        CHECK(reference() == std::nullopt);
+    }
+}
+
+TEST_CASE("agent: an image leaves its only subscriber behind if that has a patience") {
+    TetherScene stage(ways().front().channels, "|alias=" + std::string(config::kTopicLiveAlias));
+    stage.fast_client.remove(layout::CommandType::kRemoveSubscription, stage.fast.subscription);
+    stage.fast.position = {};
+    stage.slow_reads = false;
+    stage.run(seconds(3));
+    CHECK(stage.run(seconds(1)) > 50'000);
 }
 
 TEST_CASE("agent: the loss report has what an untethered subscriber has skipped") {

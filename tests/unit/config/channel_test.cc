@@ -3,6 +3,7 @@
 #include <doctest/doctest.h>
 
 #include "config/channel_params.h"
+#include "config/stream_traits.h"
 
 using namespace fulmar;
 using namespace fulmar::config;
@@ -317,4 +318,27 @@ TEST_CASE("config: equal channels have equal canonical text") {
     CHECK(a->canonical() == b->canonical());
     CHECK(ChannelUri::parse(a->canonical())->canonical() == a->canonical());
     CHECK(ChannelUri::parse("aeron:ipc")->canonical() == "aeron:ipc");
+}
+
+TEST_CASE("config: the marks of released programs give their streams the same traits") {
+    const auto of = [](const std::string& channel, std::int32_t stream_id = 1) {
+        return traits_of(parsed(channel), stream_id);
+    };
+    const std::string udp = "aeron:udp?endpoint=a:1";
+    const std::string feed = "aeron:udp?control=a:1|control-mode=dynamic";
+    CHECK(of(udp + "|alias=fulmar-service").has_priority);
+    CHECK_FALSE(of(udp + "|alias=fulmar-service|session-id=7108").is_hidden);
+    CHECK(of(udp + "|alias=fulmar-mostly-idle").may_pause);
+    CHECK(of(udp + "|alias=fulmar-feed").path_timeout == seconds(1));
+    CHECK_FALSE(of(feed + "|session-id=7108").is_broadcast);
+    CHECK(of(feed + "|alias=fulmar-service").is_broadcast);
+    CHECK_FALSE(of(feed + "|alias=fulmar-service").is_hidden);
+    CHECK(of(feed + "|alias=fulmar-service|session-id=7108").is_hidden);
+    CHECK(of("aeron:ipc", 106).has_full_window);
+    CHECK_FALSE(of(udp, 106).has_full_window);
+    CHECK(of(udp, 7182).delays_nobody);
+    CHECK(of("aeron:ipc?alias=topic-reader").delays_nobody);
+    CHECK_FALSE(of("aeron:ipc?alias=topic-reader").patience);
+    CHECK(of("aeron:ipc?alias=topic-live").delays_nobody);
+    CHECK_FALSE(of("aeron:ipc").delays_nobody);
 }
