@@ -38,6 +38,10 @@ struct RunFacts {
     [[nodiscard]] bool is_same_stream(const RunFacts& other) const {
         return session_id == other.session_id && initial_term_id == other.initial_term_id;
     }
+    /// Returns whether its publisher is a writer that can send its messages again.
+    [[nodiscard]] bool is_of_writer(std::uint64_t topic_id) const {
+        return session_id == writer_session_id(topic_id, initial_term_id);
+    }
     /// Tells it from a run that gets its number after a restore. It is never 0.
     [[nodiscard]] std::uint32_t witness() const {
         const std::uint64_t ids =

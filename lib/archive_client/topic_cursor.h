@@ -13,6 +13,9 @@
 namespace fulmar::archive_client {
 
 struct TopicCursor {
+    /// It is added to a position if the reader has heard that the run broke off.
+    static constexpr std::int64_t kBrokenOff = 1;
+
     std::uint64_t topic_id = 0;  ///< 0: the start has no place yet
     std::int64_t next_run = 0;   ///< Earlier runs are finished, unless `positions` has them.
     std::vector<std::pair<std::int64_t, std::int64_t>> positions;  ///< run and position

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/assert.h"
 #include "base/finally.h"
 #include "base/looks.h"
 #include "base/plant.h"
@@ -19,6 +20,8 @@ using archive::RunState;
 constexpr std::int64_t kFrameLengthMax = 64 * 1024;
 /// The archive decides sooner whether a stream goes on, unless it waits for a writer to fill a hole.
 constexpr std::int64_t kUndecidedWaitMs = 3000;
+/// A writer whose stream has broken off is expected back for so long.
+constexpr std::int64_t kReturnWaitMs = 600'000;
 
 const char* why_missing(GapCause cause) {
     switch (cause) {
@@ -46,7 +49,8 @@ Result<std::unique_ptr<TopicReader>> TopicReading::open(Client& client, std::str
     reading->next_run_ = cursor->next_run;
     reading->witness_ = cursor->witness;
     for (const auto& [run, position] : cursor->positions) {
-        reading->tracks_.emplace(run, position);
+        Track& track = reading->tracks_.emplace(run, position & ~TopicCursor::kBrokenOff).first->second;
+        track.is_announced = track.is_broken_off = (position & TopicCursor::kBrokenOff) != 0;
     }
     return std::make_unique<TopicReader>(std::move(reading));
 }
@@ -168,9 +172,9 @@ void TopicReading::pass_overrun(const Gap& mark) {
 }
 
 void TopicReading::finish(Tracks::iterator entry, const RunFacts& run) {
-    replays_.stop(entry->second);
+    Track& track = entry->second;
+    replays_.stop(track);
     auto node = tracks_.extract(entry);
-    Track& track = node.mapped();
     if (run.state == RunState::kContinued) {
         // A message may begin in this run and end in the next. A live reader may be far into that one.
         if (!track.message.is_begun()) {
@@ -179,12 +183,20 @@ void TopicReading::finish(Tracks::iterator entry, const RunFacts& run) {
         if (FULMAR_PLANTED(kRunRepeats)) {
             track.move_to(run.end);
         }
+        track.is_announced = !std::exchange(track.is_broken_off, false);
         track.is_started = false;
         track.times = {};
         node.key() = run.successor;
         tracks_.erase(run.successor);
         tracks_.insert(std::move(node));
         return;
+    }
+    if (std::exchange(track.is_broken_off, true)) {
+        return;
+    }
+    // A live reader has got more than the archive, and the writer may return and send that again.
+    if (track.position > run.end && run.state == RunState::kBrokenOff && run.is_of_writer(topic_id_)) {
+        tracks_.insert(std::move(node));
     }
     if (run.state == RunState::kOutage) {
         tell({.cause = GapCause::kOutage,
@@ -215,7 +227,10 @@ bool TopicReading::review(Tracks::iterator entry, const RunFacts& run, Instant n
         }
     }
     if (!run.is_open() && track.read_to >= run.end) {
-        if (run.state != RunState::kUndecided) {
+        const bool may_return = track.is_broken_off && run.state == RunState::kBrokenOff &&
+                                tracks_.size() < archive::kOpenRunsMax &&
+                                link_.topic().now_ms - kReturnWaitMs < run.latest_ms;
+        if (run.state != RunState::kUndecided && !may_return) {
             finish(entry, run);
             return true;
         }
@@ -248,6 +263,9 @@ bool TopicReading::must_wait(const RunFacts& run) const {
         }
         if (other->is_same_stream(run)) {
             return true;
+        }
+        if (entry.second.is_broken_off) {
+            return false;
         }
         if (!is_unread) {
             return other->state != RunState::kUndecided ||
@@ -340,6 +358,8 @@ bool TopicReading::awaits(const Image& live_image) const {
 }
 
 void TopicReading::deliver(Track& track, std::span<const std::byte> frame, const Header& header) {
+    FULMAR_ASSERT(
+        track.is_started && track.position <= track.resume, "a cursor is never ahead of its reader");
     track.resume = header.position();
     if (header.is_begin() && !header.is_end()) {
         return track.message.begin(frame, header);
@@ -452,7 +472,7 @@ bool TopicReading::has_read_its_runs() const {
     return link_.is_steady() && std::ranges::all_of(tracks_, [this](const auto& entry) {
         const RunFacts* run = facts_of(entry.first);
         return run != nullptr && entry.second.is_started && entry.second.read_to >= run->end &&
-               (run->is_open() || run->state == RunState::kUndecided);
+               (run->is_open() || run->state == RunState::kUndecided || entry.second.is_broken_off);
     });
 }
 
@@ -462,7 +482,8 @@ void TopicReading::copy_cursor(TopicCursor& to) const {
     to.witness = witness_;
     to.positions.clear();
     for (const auto& [number, track] : tracks_) {
-        to.positions.emplace_back(number, track.position);
+        to.positions.emplace_back(
+            number, track.position | (track.is_broken_off ? TopicCursor::kBrokenOff : 0));
     }
 }
 

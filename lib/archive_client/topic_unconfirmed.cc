@@ -1,5 +1,7 @@
 #include "archive_client/topic_unconfirmed.h"
 
+#include "base/assert.h"
+
 namespace fulmar::archive_client {
 namespace {
 
@@ -37,6 +39,7 @@ std::optional<Unconfirmed::Message> Unconfirmed::after(std::int64_t position) {
         chunk->looked_begin = chunk->begin;
     }
     for (Head head;; chunk->looked_at += sizeof head + head.length, chunk->looked_begin = head.end) {
+        FULMAR_ASSERT(chunk->looked_at < chunk->used, "a chunk's last message ends where the chunk does");
         const std::byte* at = chunk->bytes.get() + chunk->looked_at;
         std::memcpy(&head, at, sizeof head);
         if (head.end > position) {

@@ -109,16 +109,30 @@ void TopicWriting::resend() {
         return link_.end({looked.error().code,
             "it cannot send again what the archive has lost: " + looked.error().message});
     }
-    while (resending_ != nullptr && resending_->position() < resend_.until) {
-        const auto message = unconfirmed_.after(resending_->position());
-        const OfferResult result =
-            message ? client::offer_again([&] { return resending_->offer(message->bytes); })
-                    : OfferResult(OfferResult::kClosed);
-        if (!result) {
-            return;
-        }
-        FULMAR_ASSERT(result.position() == message->end, "a message that is sent again keeps its position");
+    while (resending_ != nullptr && resending_->position() < resend_.until && resend_next()) {
     }
+}
+
+bool TopicWriting::resend_next() {
+    const std::int64_t position = resending_->position();
+    const auto message = unconfirmed_.after(position);
+    // An offer that was refused may have ended a term, in which the next message would have had room.
+    const std::int64_t term_length = resending_->term_length();
+    const std::int64_t term = (message ? message->end - 1 : publication_->position()) / term_length;
+    if (const std::int64_t rest = term * term_length - position; rest > 0) {
+        const auto length =
+            std::min<std::int64_t>(rest - wire::kDataHeaderLength, resending_->max_message_length());
+        return client::offer_again([&] {
+            return resending_->append_padding(static_cast<std::int32_t>(length));
+        }).is_ok();
+    }
+    if (!message) {
+        return false;
+    }
+    const OfferResult result = client::offer_again([&] { return resending_->offer(message->bytes); });
+    FULMAR_ASSERT(
+        !result || result.position() == message->end, "a message that is sent again keeps its position");
+    return result.is_ok();
 }
 
 void TopicWriting::await_durable() {

@@ -36,6 +36,8 @@ class TopicWriting : private TopicLink::User {
     void set_ids(config::ChannelUri& uri, std::int64_t position) const;
     [[nodiscard]] Status begin_resend(const archive::Resend& wanted);
     void resend();
+    /// Returns whether the stream has moved on.
+    [[nodiscard]] bool resend_next();
     /// Asks the archive to answer when all that was offered is durable, unless it has such a question.
     void await_durable();
     /// An old answer counts too, so that a seldom offer succeeds. A flush tells what that has lost.

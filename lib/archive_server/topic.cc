@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <bit>
 
+#include "base/assert.h"
 #include "base/plant.h"
 #include "config/channel_uri.h"
 #include "config/raw_keys.h"
@@ -270,6 +271,7 @@ void Topic::on_end(std::int64_t recording_id, bool is_whole) {
         return;
     }
     TopicRun& run = note_.runs.at(known.mapped());
+    FULMAR_ASSERT(run.is_open(), "a run ends once");
     run.state = is_whole ? RunState::kWhole : RunState::kUndecided;
     if (!is_whole) {
         undecided_[known.mapped()] = context_.now;
@@ -283,6 +285,7 @@ void Topic::on_end(std::int64_t recording_id, bool is_whole) {
 int Topic::show_begun() {
     int work = 0;
     for (; !beginning_.empty() && parts_.file.is_saved(beginning_.front().ticket); beginning_.pop_front()) {
+        FULMAR_ASSERT(beginning_.front().number >= shown_, "runs show in the order of their numbers");
         link(beginning_.front().number);
         shown_ = beginning_.front().number + 1;
         ++work;
@@ -304,8 +307,10 @@ void Topic::decide_ends() {
         const Instant since =
             std::clamp(unsettled_at_, entry.second, std::max(entry.second, deaf_at_) + kContinuationWait);
         const auto run = note_.runs.find(entry.first);
-        const bool is_resent =
-            run != note_.runs.end() && resends_.of(run->second.initial_term_id).stream_id != 0;
+        // A writer waits for the archive, and then fills its hole.
+        const bool is_resent = run != note_.runs.end() && run->second.is_of_writer(id()) &&
+                               (now - deaf_at_ < kContinuationWaitBeforeOthers || !beginning_.empty() ||
+                                   resends_.of(run->second.initial_term_id).stream_id != 0);
         const bool is_over =
             !settings_ ||
             (!is_resent && (now - std::max(since, deaf_at_) >= kContinuationWait ||

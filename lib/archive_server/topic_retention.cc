@@ -146,8 +146,8 @@ int TopicRetention::poll_deletion() {
     if (obstacle == Obstacle::kPassing) {
         return 0;
     }
-    const std::int64_t bytes_before = run.bytes();
     refresh(run, parts_);
+    const std::int64_t start_before = run.start;
     if (deletion_->is_begun || run.is_deleted) {
         deletion_.reset();
         return 1;
@@ -163,7 +163,7 @@ int TopicRetention::poll_deletion() {
     }
     deletion_->is_begun = true;
     refresh(run, parts_);
-    if (!run.is_deleted && run.bytes() >= bytes_before) {
+    if (!run.is_deleted && run.start == start_before) {
         next_survey_ = parts_.context.now + seconds(1);  // An operator's request is in the way.
     }
     return 1;

@@ -341,7 +341,7 @@ constexpr std::array kTenants{
 static_assert(kTransport.size() + kSealed.size() + kArchive.size() + kRaft.size() + kCluster.size() -
                       kClusterShared + kLog.size() + kSequencer.size() + kTogether.size() - kTogetherShared +
                       kBugs.size() + kPauses.size() + kContainer.size() + kInboxes.size() + kTenants.size() +
-                      kOverload.size() + kRaw.size() + kFeeds.size() ==
+                      kOverload.size() + kRaw.size() + kFeeds.size() + kTopics.size() ==
                   static_cast<std::size_t>(Plant::kCount) - 1,
     "one row per plant");
 

@@ -57,7 +57,9 @@ class TopicWorld {
             disturb();
         }
         await_recording();
-        add_reader(TopicStart::beginning(), draws_.below(2), false);
+        if (!ledger_.has_retention) {
+            add_reader(TopicStart::beginning(), draws_.below(2), false);
+        }
         run_for(kTopicKeep + milliseconds(200));
         check_start_at_a_time();
         for (const ReaderStore& store : stores_) {

@@ -164,7 +164,7 @@ class Rig {
         return std::any_of(signals.begin(), signals.end(),
             [&](const RecordingSignalEvent& event) { return event.signal == signal; });
     }
-    [[nodiscard]] port::Clock& clock() { return world_.clock; }
+    [[nodiscard]] agent::FakeClock& clock() { return world_.clock; }
     [[nodiscard]] int listings() const { return watched_.listings; }
     [[nodiscard]] WatchedStorage& storage() { return watched_; }
     [[nodiscard]] LossyPort& network() { return port_; }

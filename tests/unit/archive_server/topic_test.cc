@@ -1,0 +1,236 @@
+// A topic with its writers and readers: their order, restarts, restores and the clock.
+#include <map>
+#include <string>
+#include <vector>
+
+#include "archive_client/topic_reading.h"
+#include "archive_client/topic_writing.h"
+#include "server_rig.h"
+
+namespace fulmar::archive_server::test {
+namespace {
+
+using Lines = std::vector<std::string>;
+
+class TopicRig : public Rig {
+  public:
+    static constexpr const char* kChannel = "aeron:ipc?term-length=64k";
+
+    explicit TopicRig(std::optional<Duration> keep = {}) {
+        options.topics.push_back({.name = "t", .channel = kChannel, .stream_id = kStream, .keep = keep});
+        start();
+    }
+
+    void stop() {
+        server->close();
+        REQUIRE(run_until([this] { return server->is_closed(); }));
+        server.reset();
+    }
+    using Files = std::map<std::string, std::vector<std::byte>>;
+    Files back_up() {
+        Files files;
+        for (const port::DirectoryEntry& entry : disk.list()) {
+            const auto file = disk.open(entry.name).file;
+            CHECK(
+                disk.read(file, 0, files[entry.name] = std::vector<std::byte>(entry.length)) == entry.length);
+            disk.close(file);
+        }
+        return files;
+    }
+    void restore(const Files& files) {
+        for (const port::DirectoryEntry& entry : disk.list()) {
+            (void)disk.remove(entry.name);
+        }
+        for (const auto& [name, bytes] : files) {
+            const auto file = disk.create(name, bytes.size()).file;
+            (void)disk.write(file, 0, bytes);
+            disk.close(file);
+        }
+    }
+
+    [[nodiscard]] std::unique_ptr<TopicWriter> open_writer() const {
+        return std::make_unique<TopicWriter>(
+            std::make_unique<TopicWriter::Core>(*client, "t", TopicOptions{}, connector()));
+    }
+    template <class Writer>
+    void send(Writer& writer, const std::string& text) {
+        REQUIRE(run_until([&] { return writer.offer(std::as_bytes(std::span(text))).is_ok(); }));
+    }
+    void flush(TopicWriter& writer) {
+        REQUIRE(run_until([&] { return writer.poll_flush().value(); }));
+    }
+    void write(const std::string& text) {
+        const auto writer = open_writer();
+        send(*writer, text);
+        flush(*writer);
+    }
+    /// Returns the messages and the causes of gaps, or at last the reader's error.
+    Lines read(const TopicStart& start = TopicStart::beginning()) {
+        Lines told;
+        TopicOptions topic;
+        topic.events.on_gap = [&](const Gap& gap) { told.emplace_back(to_string(gap.cause)); };
+        const auto on_message = [&](std::span<const std::byte> bytes, const Header&) {
+            told.emplace_back(reinterpret_cast<const char*>(bytes.data()), bytes.size());
+        };
+        const auto reader =
+            archive_client::TopicReading::open(*client, "t", start, on_message, topic, connector()).value();
+        CHECK(
+            run_until([&] { return reader->poll(16) == 0 && (reader->is_caught_up() || reader->error()); }));
+        if (reader->error()) {
+            told.push_back(reader->error()->message);
+        }
+        cursor = reader->cursor();
+        return told;
+    }
+    std::int64_t count(std::int32_t type_id) {
+        run(milliseconds(600));
+        return counter(type_id).value().value;
+    }
+
+    std::string cursor;  ///< where the last reader has ended
+
+  private:
+    [[nodiscard]] archive_client::TopicLink::Connect connector() const {
+        return [this](ArchiveClientOptions made) {
+            return archive_client::async_connect(*client, std::move(made));
+        };
+    }
+};
+
+}  // namespace
+
+TEST_CASE("topic: writers that take turns are read in the order of time") {
+    TopicRig rig;
+    const std::array writers{rig.open_writer(), rig.open_writer()};
+    Lines sent;
+    for (const std::size_t turn : {1U, 0U, 1U, 1U, 0U, 1U}) {
+        rig.send(*writers.at(turn), sent.emplace_back(std::to_string(sent.size())));
+        rig.flush(*writers.at(turn));
+        rig.run_until([&] { return !writers[0]->poll_flush() || !writers[1]->poll_flush(); }, seconds(1));
+    }
+    CHECK(rig.read() == sent);
+}
+
+TEST_CASE("topic: a cursor of a history that a restore has replaced is refused") {
+    TopicRig rig;
+    rig.write("saved");
+    rig.stop();
+    const TopicRig::Files copy = rig.back_up();
+    rig.start();
+    REQUIRE(rig.read() == Lines{"saved"});
+    const std::string sound = rig.cursor;
+    rig.write("lost");
+    REQUIRE(rig.read() == Lines{"saved", "lost"});
+    const std::string stale = rig.cursor;
+    rig.stop();
+    rig.restore(copy);
+    rig.start();
+    rig.write("new");
+    rig.write("newer");
+    CHECK(rig.read(TopicStart::after(sound)) == Lines{"new", "newer"});
+    const Lines told = rig.read(TopicStart::after(stale));
+    REQUIRE(told.size() == 1);
+    CHECK(told[0].find("restored") != std::string::npos);
+}
+
+TEST_CASE("topic: a writer sends again what only a subscriber has got") {
+    for (const Lines& more : {Lines{}, Lines{"short"}}) {
+        TopicRig rig;
+        const auto writer = rig.open_writer();
+        const auto other = rig.client->add_subscription(TopicRig::kChannel, kStream).value();
+        const auto drain = [&] { return other->poll([](std::span<const std::byte>, const Header&) {}, 100); };
+        Lines sent{"first"};
+        rig.send(*writer, sent[0]);
+        rig.flush(*writer);
+        rig.stop();
+        // The writer has not noticed. The eighth long message ends the term, and is given up.
+        while (sent.size() < 8) {
+            rig.send(*writer, sent.emplace_back(8000, static_cast<char>('a' + sent.size())));
+            drain();
+        }
+        auto& publication =
+            const_cast<ExclusivePublication&>(*writer->publication());  // NOLINT(*-const-cast)
+        REQUIRE(publication.offer(std::vector<std::byte>(8000)).is_admin_action());
+        for (const std::string& text : more) {
+            rig.send(*writer, sent.emplace_back(text));
+        }
+        drain();
+        rig.run(milliseconds(10));
+        rig.start();
+        rig.flush(*writer);
+        rig.send(*writer, sent.emplace_back("last"));
+        rig.flush(*writer);
+        CHECK(rig.read() == sent);
+    }
+}
+
+TEST_CASE("topic: an outage is a gap only where a plain publisher has been") {
+    TopicRig rig;
+    rig.write("named");
+    rig.stop();
+    rig.start();
+    auto plain = rig.client->add_exclusive_publication(TopicRig::kChannel, kStream).value();
+    rig.send(*plain, "plain");
+    plain.reset();
+    rig.run(seconds(1));
+    REQUIRE(rig.read() == Lines{"named", "plain"});
+    rig.stop();
+    rig.start();
+    rig.write("later");
+    CHECK(rig.read() == Lines{"named", "plain", "OUTAGE", "later"});
+    CHECK(rig.count(counter_type::kTopicGaps) == 1);
+}
+
+TEST_CASE("topic: writers that open together get only its places") {
+    TopicRig rig;
+    std::vector<std::unique_ptr<TopicWriter>> writers;
+    while (writers.size() < kOpenRunsMax + 3) {
+        writers.push_back(rig.open_writer());
+    }
+    const auto has_answer = [](const auto& writer) {
+        writer->poll();
+        return writer->is_ready() || writer->error();
+    };
+    REQUIRE(rig.run_until([&] { return std::ranges::count_if(writers, has_answer) == std::ssize(writers); }));
+    // The rig's driver has room for only a few of their publications.
+    CHECK(std::ranges::count_if(writers, [](const auto& writer) {
+        return writer->error() && writer->error()->message.find("has its 64 publishers") != std::string::npos;
+    }) == 3);
+}
+
+TEST_CASE("topic: keep deletes what was stored while the clock was a year ahead") {
+    TopicRig rig(seconds(5));
+    const Duration year = seconds(365 * 86'400);
+    rig.clock().set_wall(year);
+    rig.write("ahead");
+    rig.run(seconds(1));
+    rig.clock().set_wall(Duration{} - year);
+    rig.run(seconds(6));
+    rig.write("right");
+    CHECK(rig.read() == Lines{"right"});
+}
+
+TEST_CASE("topic: a restart leaves the time of the newest message as it was") {
+    TopicRig rig;
+    const auto writer = rig.open_writer();
+    rig.send(*writer, "only");
+    rig.flush(*writer);
+    const std::int64_t newest_ms = rig.count(counter_type::kTopicNewestMs);
+    rig.run(seconds(5));
+    rig.stop();
+    rig.start();
+    CHECK(std::abs(rig.count(counter_type::kTopicNewestMs) - newest_ms) <= 20);
+}
+
+TEST_CASE("topic: its notes keep the first version until a plain publisher has come") {
+    Notes notes;
+    notes.topics["t"] = {.id = 5, .own_stream_id = 9, .run_count = 1, .runs = {{0, TopicRun{}}}};
+    CHECK(notes.text().starts_with("fulmar-topics 1\n"));
+    notes.topics["t"].has_had_plain = true;
+    const std::string text = notes.text();
+    CHECK(text.starts_with("fulmar-topics 2\n"));
+    CHECK(Notes::parse(text).value().text() == text);
+    CHECK_FALSE(Notes::parse(text.substr(0, text.size() - 1)));
+}
+
+}  // namespace fulmar::archive_server::test
