@@ -16,6 +16,7 @@ from harness.hindrances import freezable_disk, leave_room, small_disk
 
 CLIENT_HEARTBEAT = 11
 GOLDEN = os.path.join(os.path.dirname(__file__), '../golden/topics/archive.tar.xz')
+SECOND_GOLDEN = GOLDEN.replace('archive.tar', 'archive-2.tar')
 
 
 def numbers(first, last, width=0):
@@ -374,6 +375,29 @@ class Topics(ArchiveTest):
             file.write('F')
         refused = run([ARCHIVE, '--dir', self.dir, '--archive-dir', f'{self.scratch}/archive'])
         self.assert_refused(refused, 1, 'archive.topics', 'damaged')
+
+    def write_second_sample(self):
+        archive = self.archive('archive', None, '--topic', 't')
+        self.write(numbers(1, 2))
+        run([FULMAR, 'pub', '--dir', self.dir, '--channel', self.summary()['channel'], '--stream', self.summary()['stream_id'],
+             '--message', '3'])
+        await_that(lambda: self.read().stdout == numbers(1, 3), 'the plain message')
+        with open(f'{self.scratch}/cursor', 'w') as file:
+            file.write(self.lines('replay', '--topic', 't')[0]['cursor'])
+        archive.stop()
+        with tarfile.open(SECOND_GOLDEN, 'x:xz') as sample:
+            for name in ('archive', 'cursor'):
+                sample.add(f'{self.scratch}/{name}', name)
+
+    def test_the_sample_of_the_second_formats_opens(self):
+        with tarfile.open(SECOND_GOLDEN) as sample:
+            sample.extractall(self.scratch)
+        self.archive('archive', None, '--topic', 't')
+        with open(f'{self.scratch}/cursor') as file:
+            cursor = file.read().strip()
+        self.assertTrue(cursor.startswith('t2-'))
+        self.assertEqual(self.read('--from', cursor).stdout, numbers(2, 3))
+        self.assertEqual(self.summary()['gaps'], 1)
 
 
 class Deaths(ArchiveTest):

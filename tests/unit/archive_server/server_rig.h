@@ -184,6 +184,9 @@ class Rig {
     static agent::DriverOptions driver_options() {
         agent::DriverOptions made = agent::small_options("/driver0");
         made.allows_raw = true;
+        // A topic's 64 writers need so many.
+        made.cnc_lengths.counter_values *= 4;
+        made.cnc_lengths.counter_metadata *= 4;
         return made;
     }
 

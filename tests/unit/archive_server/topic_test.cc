@@ -192,7 +192,6 @@ TEST_CASE("topic: writers that open together get only its places") {
         return writer->is_ready() || writer->error();
     };
     REQUIRE(rig.run_until([&] { return std::ranges::count_if(writers, has_answer) == std::ssize(writers); }));
-    // The rig's driver has room for only a few of their publications.
     CHECK(std::ranges::count_if(writers, [](const auto& writer) {
         return writer->error() && writer->error()->message.find("has its 64 publishers") != std::string::npos;
     }) == 3);
