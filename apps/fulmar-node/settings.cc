@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 
+#include "agent/driver_options.h"
 #include "base/semantic_version.h"
 #include "cluster_member/membership/member_addresses.h"
 #include "config/duration.h"
@@ -397,9 +398,13 @@ void add_sequencer(SettingTable& table, NodeOptions& o) {
 
 void add_container(SettingTable& table, NodeOptions& o) {
     table.add({"container.app-version"}, o.container.app_version, AppVersion{},
-        "The appVersion that the service aeron gets with each new leader. Its first number must be the same on all members");
+        "The appVersion of the terms that this member leads, for the service aeron. Its first number must be the same on all members");
     table.add({"container.archive-stream"}, o.container.archive_stream_id, Count{},
         "The IPC stream on which the Java container asks for its archive, whose part the member plays");
+    table.add({"container.empty-snapshots"}, o.container.accepts_empty_snapshots, config::Switch{},
+        "The service aeron has no state, so an automatic snapshot to which it writes nothing may replace the log");
+    table.add({"container.slowest-client"}, o.container.slowest_client, config::Bytes{.min = 10'000},
+        "The service aeron waits for a client that reads at least so many bytes a second. A slower one loses its session");
 }
 
 /// A sequencer's readers are clients: they find its feed four ports after the ingress.
@@ -503,6 +508,19 @@ Status check_container(const config::SettingsLoader& loader, const NodeOptions& 
     return Done{};
 }
 
+/// The driver gives a silent container up, which ends the member. It must wait longer than an election does.
+void spare_container(NodeOptions& options) {
+    const Duration liveness = options.member.election_timeout * 2;
+    std::vector<std::string>& settings = options.driver.settings;
+    const bool is_given = std::ranges::any_of(settings, [](const std::string& each) {
+        return each.find("liveness") != std::string::npos || each.find("unblock") != std::string::npos;
+    });
+    if (options.has_container && !is_given && liveness > agent::DriverOptions{}.client_liveness_timeout) {
+        settings.push_back("client-liveness-timeout=" + std::to_string(liveness.ns) + "ns");
+        settings.push_back("publication-unblock-timeout=" + std::to_string(liveness.ns / 2 * 3) + "ns");
+    }
+}
+
 /// Hands a key of the member to its driver, whose settings may only repeat it.
 Status pass_to_driver(const config::SettingsLoader& loader, const std::string& name, const std::string& value,
     std::vector<std::string>& settings) {
@@ -584,6 +602,7 @@ Status complete(const config::SettingsLoader& loader, NodeOptions& options) {
         [](const MemberAddress& a, const MemberAddress& b) { return a.id < b.id; });
     std::vector<std::string>& settings = options.driver.settings;
     settings.insert(settings.begin(), loader.others().begin(), loader.others().end());
+    spare_container(options);
     FULMAR_TRY_VOID(pass_to_driver(loader, "secure-dir", options.secure_dir, settings));
     return pass_to_driver(loader, "secure", options.secure, settings);
 }

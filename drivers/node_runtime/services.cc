@@ -90,11 +90,11 @@ Status check_service(const std::string& name) {
     return Done{};
 }
 
-std::string names_of(const std::vector<std::string>& services) {
-    std::string names;
+std::vector<std::string> names_of(const std::vector<std::string>& services) {
+    std::vector<std::string> names;
     for (const std::string& service : services) {
         const std::string path = service.substr(0, service.find('?'));
-        names += (names.empty() ? "" : ", ") + path.substr(path.rfind('/') + 1);
+        names.push_back(path.substr(path.rfind('/') + 1));
     }
     return names;
 }

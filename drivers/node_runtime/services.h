@@ -19,6 +19,6 @@ namespace fulmar::drivers {
 [[nodiscard]] Status check_service(const std::string& name);
 
 /// Returns the text that members compare. An object's folder and its settings may differ between them.
-[[nodiscard]] std::string names_of(const std::vector<std::string>& services);
+[[nodiscard]] std::vector<std::string> names_of(const std::vector<std::string>& services);
 
 }  // namespace fulmar::drivers

@@ -124,6 +124,7 @@ enum class Plant : int {
     // the bridge to Aeron's container
     kTimerForgotten,    ///< a timer whose event was lost with the lead is not due again
     kMessageForgotten,  ///< a service's message that was lost so is not appended again
+    kCloseForgotten,    ///< a session that the service has closed goes on under the next leader
     kMovedTimerStays,   ///< a timer that was moved before it fired outlives its event on a slow member
     kLateEventCancels,  ///< the event of a timer that was moved meanwhile cancels the new one on a follower
     kReplayToldEarly,   ///< a replay is answered before its stream has the whole snapshot

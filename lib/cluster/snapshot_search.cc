@@ -96,7 +96,7 @@ void SnapshotSearch::sort_out(const std::vector<port::DirectoryEntry>& entries) 
 
 void SnapshotSearch::check(File& file) {
     if (input_ == nullptr) {
-        input_ = std::make_unique<SnapshotInput>(hub(), file.name);
+        input_ = std::make_unique<SnapshotInput>(hub(), file.name, taker_);
     }
     input_->poll();
     if (input_->is_done()) {

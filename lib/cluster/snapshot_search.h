@@ -25,8 +25,9 @@ class SnapshotSearch final : public archive::StorageTask {
     /// Hears of each file that cannot be read before its name changes.
     using Tell = std::function<void(const Error&)>;
 
-    explicit SnapshotSearch(archive::StorageHub& hub, Tell tell = {})
-        : StorageTask(hub), tell_(std::move(tell)) {}
+    /// `taker` gets the records of each file that is read, so those of the newest one come last.
+    explicit SnapshotSearch(archive::StorageHub& hub, Tell tell = {}, SnapshotInput::Taker taker = {})
+        : StorageTask(hub), tell_(std::move(tell)), taker_(std::move(taker)) {}
 
     // When done well:
     /// Nothing: none can be read.
@@ -60,6 +61,7 @@ class SnapshotSearch final : public archive::StorageTask {
     void conclude();
 
     const Tell tell_;
+    const SnapshotInput::Taker taker_;
     bool is_listed_ = false;
     std::vector<port::StorageRequest> changes_;  // the next one last
     std::vector<File> files_;                    // the newest last; where one is set aside, it comes first

@@ -1,7 +1,10 @@
-// Leads a container through its start, its roles and its snapshots, and passes its answers to the clients.
+// Leads a container through its start, its roles and its snapshots.
 #include <algorithm>
 #include <stdexcept>
 
+#include "base/plant.h"
+#include "cluster/service_names.h"
+#include "cluster_bridge/answer_relay.h"
 #include "cluster_bridge/container_watch.h"
 #include "cluster_bridge/inlet.h"
 #include "cluster_bridge/log_copy.h"
@@ -25,6 +28,10 @@ constexpr Duration kLongStepHangsAfter = seconds(30);
 constexpr const char* kOtherService =
     "this directory has the state of another service than aeron: start the member with that service, or give it an empty `dir`";
 
+std::int32_t major_of(std::int32_t version) {
+    return version >> 16;
+}
+
 std::string name_of(cluster::TimeUnit unit) {
     return std::string("\"").append(cluster::kTimeUnitNames.at(static_cast<std::size_t>(unit))).append("\"");
 }
@@ -32,7 +39,6 @@ std::string name_of(cluster::TimeUnit unit) {
 class Bridge final : public cluster::ExternalService {
   public:
     Bridge(const Options& options, const cluster::LayerPorts& member) : options_(options), member_(member) {}
-    ~Bridge() override { member_.client.cancel(answers_request_); }
     Bridge(const Bridge&) = delete;
     Bridge& operator=(const Bridge&) = delete;
 
@@ -40,11 +46,17 @@ class Bridge final : public cluster::ExternalService {
     int poll(Instant now) override;
     Result<int> do_chores(Instant now) override;
     [[nodiscard]] Instant next_due(Instant now) const override;
-    [[nodiscard]] std::int32_t mark() const override {
-        return 1 + static_cast<int>(member_.options.time_unit);
+    [[nodiscard]] cluster::TermMark mark() const override {
+        return {1 + static_cast<int>(member_.options.time_unit), term_record_};
     }
-    [[nodiscard]] bool is_behind() const override { return has_refused_ || owed_.has_backlog(); }
-    [[nodiscard]] cluster::ContainerState state() const override { return container_.state(); }
+    [[nodiscard]] bool is_behind() const override {
+        return has_refused_ || owed_.has_backlog() || container_.is_silent();
+    }
+    void describe(cluster::MemberHealth& health) const override {
+        health.container = container_.state();
+        health.container_errors = container_.errors();
+        health.awaited_session = answers_.awaited_session(now_);
+    }
 
     void on_message(const ClusterMessage& /*message*/, ClusterServiceContext& /*context*/) override {}
     void on_session_close(
@@ -81,8 +93,7 @@ class Bridge final : public cluster::ExternalService {
         owed_.cancel(timer.get<"correlationId">());
     }
     void on(const sbe::Decoder<CloseSession>& close, Bytes rest);
-    [[nodiscard]] bool take_answer(Bytes answer);
-    void report_malformed(std::int32_t stream_id) const;
+    [[nodiscard]] Status watch_container();
     void check(const Status& status) { status_ = status_ ? status : status_; }
 
     [[nodiscard]] bool leads(raft::Term term) const {
@@ -98,6 +109,8 @@ class Bridge final : public cluster::ExternalService {
 
     const Options options_;
     const cluster::LayerPorts member_;
+    const std::array<std::byte, sbe::encoded_length<TermRecord>> term_record_ = encoded<TermRecord>(
+        [this](sbe::Encoder<TermRecord>& to) { to.set<"appVersion">(options_.app_version); });
     Stage stage_ = Stage::kLoading;
     Status status_ = Done{};
     Instant now_;
@@ -107,15 +120,13 @@ class Bridge final : public cluster::ExternalService {
         on_request(request);
         return true;
     }};
-    Inlet answers_{[this](Bytes answer) { return take_answer(answer); }};
+    AnswerRelay answers_{options_, member_};
     Inlet archive_requests_{[this](Bytes request) {
         if (!archive_.on_request(request, now_)) {
-            report_malformed(options_.archive_stream_id);
+            report_malformed(member_, options_.archive_stream_id);
         }
         return true;
     }};
-    std::int64_t answers_request_ = -1;
-    std::unique_ptr<Publication> answers_stream_;
 
     ContainerWatch container_{member_};
     LogCopy copy_{options_, member_};
@@ -132,6 +143,7 @@ class Bridge final : public cluster::ExternalService {
     Instant awaited_since_;
     cluster::SessionId closed_last_ = 0;
     std::size_t blocks_stored_ = 0;
+    bool may_be_empty_ = false;  // The present snapshot counts without any state.
     std::string snapshot_failure_;
 };
 
@@ -139,23 +151,12 @@ class Bridge final : public cluster::ExternalService {
 
 Result<bool> Bridge::open_streams() {
     Client& client = member_.client;
-    if (answers_request_ < 0) {
-        // The container shares this stream. Otherwise it would make a new one whenever it has had no session.
-        // Many services give up at back pressure, which a sparse stream has early.
-        const std::string channel =
-            "aeron:ipc?sparse=false|term-length=" + std::to_string(member_.options.log_term_length);
-        FULMAR_TRY(id, client.async_add_publication(channel, kAnswerStream));
-        answers_request_ = id;
-    } else if (answers_stream_ == nullptr) {
-        FULMAR_TRY(stream, client.find_publication(answers_request_));
-        answers_stream_ = std::move(stream);
-    }
     // A second container never reads the orders, so their window has room for thousands.
     FULMAR_TRY(has_orders, orders_.await(client, "aeron:ipc?term-length=1m", kOrderStream));
     FULMAR_TRY(has_requests, requests_.open(client, kRequestStream));
-    FULMAR_TRY(has_answers, answers_.open(client, kAnswerStream));
+    FULMAR_TRY(has_answers, answers_.open());
     FULMAR_TRY(has_archive, archive_requests_.open(client, options_.archive_stream_id));
-    return has_orders && has_requests && has_answers && has_archive && answers_stream_ != nullptr;
+    return has_orders && has_requests && has_answers && has_archive;
 }
 
 Status Bridge::advance() {
@@ -198,16 +199,29 @@ Result<int> Bridge::do_chores(Instant now) {
         return 0;
     }
     const int archived = archive_requests_.poll() + archive_.poll(now);
-    if (archived > 0) {
+    if (archived > 0 || answers_.is_holding()) {
         container_.on_heard();
     }
     if (stage_ != Stage::kStarting) {
-        const bool changes_role = stage_ == Stage::kCopying && handled_ == copy_.begin();
-        const Duration patience = changes_role || archive_.is_recording() ? kLongStepHangsAfter : kHangsAfter;
-        FULMAR_TRY_VOID(container_.poll(*orders_,
-            awaits_container() && stage_ != Stage::kOpening ? std::optional(patience) : std::nullopt, now));
+        FULMAR_TRY_VOID(watch_container());
     }
     return (stage_ != before ? 1 : 0) + archived + frames_.free_some();
+}
+
+Status Bridge::watch_container() {
+    const bool changes_role = stage_ == Stage::kCopying && handled_ == copy_.begin();
+    const Duration patience = changes_role || archive_.is_recording() ? kLongStepHangsAfter : kHangsAfter;
+    Status watched = container_.poll(*orders_,
+        awaits_container() && stage_ != Stage::kOpening ? std::optional(patience) : std::nullopt, now_);
+    // By default, a container ends at a term whose first number is not its own.
+    if (!watched && major_of(copy_.term_version()) != major_of(options_.app_version)) {
+        return fail(ErrorCode::kGeneric,
+            "the Java container has ended in a term that ran under appVersion " +
+                std::to_string(major_of(copy_.term_version())) +
+                ".x: give it an appVersionValidator that accepts that, or empty each member's `dir` if the "
+                "cluster is new");
+    }
+    return watched;
 }
 
 int Bridge::poll(Instant now) {
@@ -218,7 +232,7 @@ int Bridge::poll(Instant now) {
     awaited_since_ = awaits_container() ? awaited_since_ : now;
     const bool is_copying = stage_ == Stage::kCopying;
     const std::int64_t position = container_.position();
-    const int fragments = answers_.poll() + requests_.poll();
+    const int fragments = answers_.poll(now) + requests_.poll();
     if (fragments > 0) {
         awaited_since_ = now;
         container_.on_heard();
@@ -228,7 +242,7 @@ int Bridge::poll(Instant now) {
         handled_ = position;
         owed_.on_handled(position);
     }
-    return fragments + (appends() ? owed_.append_due(member_.appender) : 0);
+    return fragments + (appends() ? owed_.append_due(member_.appender, member_.sessions) : 0);
 }
 
 Instant Bridge::next_due(Instant now) const {
@@ -264,7 +278,7 @@ bool Bridge::may_copy(Bytes entry) {
     } else if (const auto close = sbe::Decoder<cluster::SessionCloseEvent>::decode(entry)) {
         closed_last_ = close->get<"clusterSessionId">();
         // A service may answer a client, and then close its session.
-        answers_.poll();
+        answers_.poll(now_);
         return answers_.is_read() || close->get<"closeReason">() != cluster::CloseReason::kServiceAction;
     } else if (!is_own_log_ && sbe::Decoder<cluster::SessionOpenEvent>::decode(entry)) {
         check(adopt(leaders_mark_ - 1));
@@ -287,6 +301,8 @@ bool Bridge::offer(Bytes entry, std::int64_t end) {
         owed_.on_entry(entry, end);
         has_refused_ = is_snapshot;
         if (is_snapshot) {
+            may_be_empty_ =
+                options_.accepts_empty_snapshots || record_after<cluster::SnapshotCommanded>(*action, entry);
             archive_.expect_recording(end);
             stage_ = Stage::kRecording;
         }
@@ -296,11 +312,6 @@ bool Bridge::offer(Bytes entry, std::int64_t end) {
 
 // ---- what the container sends
 
-void Bridge::report_malformed(std::int32_t stream_id) const {
-    report(member_, "dropped a malformed or unexpected message on IPC stream " + std::to_string(stream_id) +
-                        ": only one ClusteredServiceContainer of Aeron may write there");
-}
-
 void Bridge::on_request(Bytes request) {
     const sbe::Error error = sbe::dispatch<Requests>(request, [&]<class M>(const sbe::Decoder<M>& message) {
         // Before the first join, only a container from before an installed snapshot asks for anything.
@@ -309,7 +320,7 @@ void Bridge::on_request(Bytes request) {
         }
     });
     if (error.fault != sbe::Fault::kNone) {
-        report_malformed(kRequestStream);
+        report_malformed(member_, kRequestStream);
     }
 }
 
@@ -323,7 +334,7 @@ void Bridge::on(const sbe::Decoder<ServiceAck>& ack, Bytes /*rest*/) {
     }
     const bool is_awaited = stage_ == Stage::kJoining || stage_ == Stage::kRecording;
     if (!is_awaited || ack.get<"ackId">() != next_ack_ || position != copy_.stream().position()) {
-        return report_malformed(kRequestStream);
+        return report_malformed(member_, kRequestStream);
     }
     ++next_ack_;
     handled_ = position;
@@ -337,8 +348,15 @@ void Bridge::on(const sbe::Decoder<ServiceAck>& ack, Bytes /*rest*/) {
         return;
     }
     snapshot_failure_ = archive_.end_recording();
-    if (snapshot_failure_.empty() && ack.get<"relevantId">() < 0) {
+    const bool has_thrown = ack.get<"relevantId">() < 0;
+    if (has_thrown) {
+        container_.on_snapshot_failed();
+    }
+    if (snapshot_failure_.empty() && has_thrown) {
         snapshot_failure_ = "onTakeSnapshot of the Java service has failed: see the container's output";
+    } else if (snapshot_failure_.empty() && !frames_.has_state() && !may_be_empty_) {
+        snapshot_failure_ =
+            "onTakeSnapshot wrote nothing: write the state there, or set container.empty-snapshots if there is none";
     }
     stage_ = Stage::kRecorded;
 }
@@ -360,39 +378,21 @@ void Bridge::on(const sbe::Decoder<ScheduleTimer>& timer, Bytes /*rest*/) {
     check(owed_.schedule(timer.get<"correlationId">(), deadline * unit_ns));
 }
 
+/// Every member keeps the request, because the leader may die before its own container has made it.
 void Bridge::on(const sbe::Decoder<CloseSession>& close, Bytes /*rest*/) {
-    auto* const session = member_.sessions.find(close.get<"clusterSessionId">());
-    if (session != nullptr && !session->is_ending) {
+    const cluster::SessionId id = close.get<"clusterSessionId">();
+    if (member_.state.sessions().find(id) != nullptr) {
+        owed_.add_ended(id);
+    }
+    if (auto* const session = member_.sessions.find(id); session != nullptr && !session->is_ending) {
         member_.sessions.end(*session, cluster::CloseReason::kServiceAction);
     }
-}
-
-bool Bridge::take_answer(Bytes answer) {
-    const auto header = sbe::Decoder<SessionMessageHeader>::decode(answer);
-    if (!header) {
-        report_malformed(kAnswerStream);
-        return true;
-    }
-    const auto fill = [&](sbe::Encoder<SessionMessageHeader>& to) {
-        to.set<"leadershipTermId">(member_.leadership.term)
-            .set<"clusterSessionId">(header->get<"clusterSessionId">())
-            .set<"timestamp">(header->get<"timestamp">());
-    };
-    const auto* const session = member_.sessions.find(header->get<"clusterSessionId">());
-    // A session that the service has closed has no detail, and still gets its last answers.
-    if (!member_.leadership.is_ours || session == nullptr || !session->detail.empty()) {
-        return true;
-    }
-    if (session->egress->is_in_burst(answer.size(), now_)) {
-        return false;
-    }
-    member_.sessions.post<SessionMessageHeader>(session->id, fill, answer.subspan(header->encoded_length()));
-    return true;
 }
 
 // ---- the member's snapshots
 
 bool Bridge::take_snapshot(SnapshotWriter& writer, std::size_t bytes_wanted) {
+    FULMAR_SIM_ASSERT(stage_ == Stage::kStoring, "a snapshot is written when the container's part is here");
     if (!snapshot_failure_.empty()) {
         frames_.clear();
         // A service has no other way to fail a snapshot.
@@ -400,10 +400,12 @@ bool Bridge::take_snapshot(SnapshotWriter& writer, std::size_t bytes_wanted) {
     }
     if (blocks_stored_ < frames_.blocks().size()) {
         if (blocks_stored_ == 0) {
-            writer.write(encoded<HeadRecord>([this](sbe::Encoder<HeadRecord>& to) {
+            const auto head = encoded<HeadRecord>([this](sbe::Encoder<HeadRecord>& to) {
                 to.set<"timeUnit">(static_cast<std::uint8_t>(member_.options.time_unit))
                     .set<"mtu">(frames_.mtu());
-            }));
+            });
+            const auto commanded = encoded<cluster::SnapshotCommanded>([](auto& /*to*/) {});
+            write_record(writer, head, may_be_empty_ ? Bytes(commanded) : Bytes());
         }
         write_record(writer, encoded<FramesRecord>([](auto& /*to*/) {}), frames_.blocks()[blocks_stored_++]);
         return false;
@@ -435,11 +437,14 @@ Status Bridge::load_snapshot(Bytes record) {
 }  // namespace
 
 void install(cluster::MemberOptions& member, const Options& options) {
-    member.services = kServiceName;
-    member.services += "; time-unit = " + name_of(member.time_unit);
+    cluster::ServiceNames services{{std::string(kServiceName)}, {"time-unit = " + name_of(member.time_unit)}};
     // The container checks only the first number, so the others may change on one member at a time.
-    if (const std::int32_t major = options.app_version >> 16; major != 0) {
-        member.services += ", container.app-version = \"" + std::to_string(major) + ".0.0\"";
+    if (const std::int32_t major = major_of(options.app_version); major != 0) {
+        services.settings.push_back("container.app-version = \"" + std::to_string(major) + ".0.0\"");
+    }
+    member.services = services.text();
+    if (!options.accepts_empty_snapshots) {
+        member.may_lack_state = may_lack_state;
     }
     member.make_external = [options](const cluster::LayerPorts& ports) {
         return std::make_unique<Bridge>(options, ports);

@@ -16,7 +16,10 @@ using cluster::ContainerState;
 constexpr Duration kContainerLookMax = milliseconds(500);
 constexpr Duration kSearchInterval = seconds(1);
 /// Aeron's client tells its driver twice a second that it lives.
+constexpr Duration kContainerHeartbeat = milliseconds(500);
 constexpr Duration kContainerSilenceMax = seconds(2);
+/// Clients' requests wait when the container has made no progress for so long, or has missed a heartbeat.
+constexpr Duration kContainerStandstill = milliseconds(100);
 
 // source: Aeron 1.53, AeronCounters and RecoveryState.
 constexpr std::int32_t kRecoveryCounter = 204;
@@ -51,6 +54,11 @@ void report(const cluster::LayerPorts& member, std::string line) {
     if (member.options.on_error) {
         member.options.on_error({ErrorCode::kGeneric, std::move(line)});
     }
+}
+
+void report_malformed(const cluster::LayerPorts& member, std::int32_t stream_id) {
+    report(member, "dropped a malformed or unexpected message on IPC stream " + std::to_string(stream_id) +
+                       ": only one ClusteredServiceContainer of Aeron may write there");
 }
 
 ContainerWatch::ContainerWatch(const cluster::LayerPorts& member)
@@ -106,9 +114,10 @@ void ContainerWatch::on_joined(const ExclusivePublication& log) {
 
 Status ContainerWatch::poll(
     const ExclusivePublication& orders, std::optional<Duration> patience, Instant now) {
-    const bool is_silent = silent_ >= kContainerSilenceMax;
+    const Duration least = member_.options.election_timeout;
     // A supervisor starts the next container before the driver gives a killed one up.
-    if ((is_silent && has_second_) || !counters_.is_allocated(of_orders_.position_counter) ||
+    if ((silent_ >= kContainerSilenceMax && has_second_) ||
+        !counters_.is_allocated(of_orders_.position_counter) ||
         counters_.registration_id(of_orders_.position_counter) != of_orders_.registration_id) {
         return fail(ErrorCode::kGeneric,
             "the Java container has ended, or was silent for too long: see its output, "
@@ -119,7 +128,9 @@ Status ContainerWatch::poll(
     waited_ = patience && seen_position_ == before ? waited_ + passed : Duration{};
     const std::int64_t last_heartbeat = std::exchange(seen_heartbeat_, counters_.value(heartbeat_));
     silent_ = seen_heartbeat_ == last_heartbeat ? silent_ + passed : Duration{};
-    state_ = is_silent || (patience && waited_ >= *patience) ? ContainerState::kHangs : ContainerState::kFine;
+    const bool hangs = silent_ >= std::max(kContainerSilenceMax, least + kContainerHeartbeat) ||
+                       (patience && waited_ >= std::max(*patience, least));
+    state_ = hangs ? ContainerState::kHangs : ContainerState::kFine;
     if (now >= search_at_) {
         search_at_ = now + kSearchInterval;
         has_second_ = search(orders);
@@ -129,6 +140,10 @@ Status ContainerWatch::poll(
             "a second Java container is attached, and gets no log: stop it, or restart it with the member");
     }
     return Done{};
+}
+
+bool ContainerWatch::is_silent() const {
+    return waited_ >= kContainerStandstill || silent_ >= kContainerHeartbeat * 2;
 }
 
 bool ContainerWatch::search(const ExclusivePublication& orders) {

@@ -3,6 +3,7 @@
 /// threads: the member's thread.
 #pragma once
 
+#include <algorithm>
 #include <string>
 #include <vector>
 
@@ -27,6 +28,7 @@ struct Reader {
 [[nodiscard]] std::string channel_of(const ExclusivePublication& stream);
 /// Reports an error that the member outlives.
 void report(const cluster::LayerPorts& member, std::string line);
+void report_malformed(const cluster::LayerPorts& member, std::int32_t stream_id);
 
 class ContainerWatch {
   public:
@@ -39,8 +41,11 @@ class ContainerWatch {
     void on_joined(const ExclusivePublication& log);
     /// The container has sent something.
     void on_heard() { waited_ = {}; }
+    /// The container will count the exception, which shows elsewhere.
+    void on_snapshot_failed() { ++failed_snapshots_; }
 
-    /// patience: for how long the container may make no progress. It is empty if no work waits.
+    /// patience: for how long the container may make no progress, unless the election timeout is longer. It
+    /// is empty if no work waits.
     /// errors: the container has ended.
     [[nodiscard]] Status poll(
         const ExclusivePublication& orders, std::optional<Duration> patience, Instant now);
@@ -48,6 +53,11 @@ class ContainerWatch {
     /// The container has handled the log up to here, and has sent all that follows from it.
     [[nodiscard]] std::int64_t position() const { return counters_.value(of_log_.position_counter); }
     [[nodiscard]] cluster::ContainerState state() const { return state_; }
+    /// The container may stand still, so further requests might never be answered.
+    [[nodiscard]] bool is_silent() const;
+    [[nodiscard]] std::int64_t errors() const {
+        return std::max<std::int64_t>(seen_errors_ - failed_snapshots_, 0);
+    }
 
   private:
     /// Reports the container's exceptions. Returns whether a second container is attached.
@@ -62,6 +72,7 @@ class ContainerWatch {
     Reader of_log_;
     std::int64_t seen_position_ = 0;
     std::int64_t seen_errors_ = 0;
+    std::int64_t failed_snapshots_ = 0;
     std::int32_t heartbeat_ = kNullCounterId;
     std::int64_t seen_heartbeat_ = 0;
     Duration silent_{};

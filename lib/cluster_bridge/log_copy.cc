@@ -7,6 +7,7 @@
 #include "client/offer_again.h"
 #include "cluster/state_machine.h"
 #include "cluster_bridge/container_watch.h"
+#include "cluster_bridge/records.h"
 #include "cluster_member/channels.h"
 #include "cluster_member/log_positions.h"
 #include "fulmar/sbe/dispatch.h"
@@ -91,7 +92,10 @@ bool LogCopy::append(Bytes entry, std::int64_t end) {
         } else if constexpr (std::is_same_v<M, NewLeadershipTermEvent>) {
             overwrite<M, "timeUnit">(
                 head_, static_cast<std::int32_t>(kAeronsUnits.at(static_cast<std::size_t>(unit))));
-            overwrite<M, "appVersion">(head_, options_.app_version);
+            // The terms of older releases have no record.
+            const auto record = record_after<TermRecord>(event, entry);
+            term_version_ = record ? record->template get<"appVersion">() : options_.app_version;
+            overwrite<M, "appVersion">(head_, term_version_);
         }
         // A new leader's first event may be older than the one before it.
         const std::int64_t time_ns = std::max(event.template get<"timestamp">(), member_.state.time_ns());

@@ -27,12 +27,15 @@ class LogCopy {
 
     [[nodiscard]] const ExclusivePublication& stream() const { return *stream_; }
     [[nodiscard]] std::int64_t begin() const { return begin_; }
+    /// The appVersion of the last term's event.
+    [[nodiscard]] std::int32_t term_version() const { return term_version_; }
 
   private:
     const Options& options_;
     const cluster::LayerPorts& member_;
     client::Requested<ExclusivePublication> stream_;
     std::int64_t begin_ = 0;
+    std::int32_t term_version_ = options_.app_version;
     Instant ask_at_{};
     std::vector<std::byte> head_;  // the part of an entry that is rewritten
 };

@@ -47,6 +47,12 @@ struct ServiceAck
           sbe::Field<"timestamp", 2, cluster::ClusterTime>, sbe::Field<"ackId", 3, std::int64_t>,
           sbe::Field<"relevantId", 4, std::int64_t>, sbe::Field<"serviceId", 5, std::int32_t>> {};
 
+/// The container begins each snapshot with a marker, its sessions and a second marker.
+struct SnapshotMarker
+    : sbe::Message<cluster::ClusterSchema, "SnapshotMarker", 100, sbe::Field<"typeId", 1, std::int64_t>> {};
+inline constexpr std::int64_t kContainersMarker = 2;
+struct SnapshotSession : sbe::Message<cluster::ClusterSchema, "ClientSession", 102> {};
+
 /// A SessionMessageHeader precedes a message that the service sends to itself by way of the log.
 using Requests =
     sbe::Messages<cluster::SessionMessageHeader, CloseSession, ScheduleTimer, CancelTimer, ServiceAck>;

@@ -14,6 +14,10 @@ inline constexpr std::string_view kServiceName = "aeron";
 struct Options {
     std::int32_t app_version = 1;  ///< packed as in base/semantic_version.h
     std::int32_t archive_stream_id = 10;
+    /// The service has no state, so an automatic snapshot counts even if it has written nothing.
+    bool accepts_empty_snapshots = false;
+    /// The service waits for a client that reads at least so fast.  units: bytes a second
+    std::int64_t slowest_client = 1'000'000;
     /// A snapshot must fit into half of the longest term.  units: bytes, with the frames' headers
     std::int64_t snapshot_max = std::int64_t{512} << 20;
 };

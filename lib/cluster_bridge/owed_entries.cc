@@ -132,6 +132,7 @@ void OwedEntries::on_handled_all() {
 }
 
 void OwedEntries::lead(raft::Term term) {
+    FULMAR_SIM_ASSERT(term > led_term_, "a member leads each term once");
     led_term_ = term;
     appended_ = {.messages = FULMAR_PLANTED(kMessageForgotten) ? appended_.messages : 0};
     due_.reset();
@@ -160,14 +161,20 @@ bool OwedEntries::append_timer(cluster::LogAppender& log) {
     return true;
 }
 
-int OwedEntries::append_due(cluster::LogAppender& log) {
+int OwedEntries::append_due(cluster::LogAppender& log, cluster::ClientSessions& sessions) {
+    FULMAR_SIM_ASSERT(
+        appended_.messages <= messages_.size(), "only messages that are kept count as appended");
     int work = 0;
-    for (auto each = ended_.upper_bound(appended_.ended); each != ended_.end() && work < kAppendsMax;
-         ++each, ++work) {
-        if (!log.append<SessionCloseEvent>([&](sbe::Encoder<SessionCloseEvent>& to) {
-                to.set<"clusterSessionId">(*each).set<"closeReason">(cluster::CloseReason::kTimeout);
-            })) {
-            return work;
+    for (auto each = ended_.upper_bound(appended_.ended); each != ended_.end(); ++each) {
+        if (auto* const session = sessions.find(*each)) {
+            if (!session->is_ending && !FULMAR_PLANTED(kCloseForgotten)) {
+                sessions.end(*session, cluster::CloseReason::kServiceAction);
+            }
+        } else if (++work > kAppendsMax ||
+                   !log.append<SessionCloseEvent>([&](sbe::Encoder<SessionCloseEvent>& to) {
+                       to.set<"clusterSessionId">(*each).set<"closeReason">(cluster::CloseReason::kTimeout);
+                   })) {
+            return work - 1;
         }
         appended_.ended = *each;
     }

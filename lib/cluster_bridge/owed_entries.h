@@ -1,6 +1,6 @@
 /// The entries that the log owes a container: the events of its timers, its service's messages, and the ends
-/// of sessions that a restore has cut off. Every member keeps them until it has applied them, and the leader
-/// appends them.
+/// of sessions that it has closed or a restore has cut off. Every member keeps them until it has applied
+/// them, and the leader appends them.
 ///
 /// A container asks some time after the cause, so a follower may apply an entry before its own container has
 /// asked for it. That request is then dropped.
@@ -16,6 +16,7 @@
 #include "cluster/session_table.h"
 #include "cluster/timer_table.h"
 #include "cluster_bridge/records.h"
+#include "cluster_member/client_sessions.h"
 #include "cluster_member/log_appender.h"
 
 namespace fulmar::bridge {
@@ -37,7 +38,7 @@ class OwedEntries {
 
     /// This member leads from now on, and has applied all that earlier leaders appended.
     void lead(raft::Term term);
-    int append_due(cluster::LogAppender& log);
+    int append_due(cluster::LogAppender& log, cluster::ClientSessions& sessions);
     /// A timer that the log has refused waits for room there, and does not count.
     [[nodiscard]] std::optional<std::int64_t> next_deadline_ns() const {
         return due_ ? std::nullopt : timers_.next_deadline_ns();

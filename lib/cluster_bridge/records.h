@@ -11,7 +11,7 @@
 
 namespace fulmar::bridge {
 
-struct RecordSchema : sbe::Schema<"fulmar.cluster.bridge", 7183, 1> {};
+using RecordSchema = cluster::BridgeSchema;
 
 /// timeUnit: a cluster::TimeUnit. mtu: of the stream on which the container wrote its part.
 struct HeadRecord : sbe::Message<RecordSchema, "Head", 1, sbe::Field<"timeUnit", 1, std::uint8_t>,
@@ -32,9 +32,21 @@ struct TimerRecord
 /// Precedes the part from `offset` on of a service's message that is not in the log yet.
 struct MessageRecord : sbe::Message<RecordSchema, "Message", 5, sbe::Field<"offset", 1, std::uint64_t>> {};
 
-/// A restore has ended this session, and the container has not been told.
+/// A restore or the service has ended this session, and the log has not told the container.
 struct EndedRecord : sbe::Message<RecordSchema, "Ended", 6, sbe::Field<"clusterSessionId", 1, std::int64_t>> {
 };
+
+// cluster::SnapshotCommanded has the id 7. It also follows the HeadRecord of a snapshot that counts even if
+// the service has written nothing.
+
+/// It follows a NewLeadershipTermEvent. appVersion: the one under which the term runs.
+struct TermRecord : sbe::Message<RecordSchema, "Term", 8, sbe::Field<"appVersion", 1, std::int32_t>> {};
+
+/// Returns the record of type M that follows a message, if there is one.
+template <class M, class First>
+[[nodiscard]] auto record_after(const sbe::Decoder<First>& first, Bytes message) {
+    return sbe::Decoder<M>::decode(message.subspan(first.encoded_length()));
+}
 
 template <class M, class Fill>
 [[nodiscard]] std::array<std::byte, sbe::encoded_length<M>> encoded(Fill&& fill) {

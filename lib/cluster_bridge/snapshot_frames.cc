@@ -3,10 +3,33 @@
 #include <algorithm>
 #include <iterator>
 
+#include "cluster_bridge/records.h"
 #include "config/protocol_limits.h"
 #include "wire/frame.h"
 
 namespace fulmar::bridge {
+namespace {
+
+bool is_containers(Bytes message) {
+    const auto marker = sbe::Decoder<SnapshotMarker>::decode(message);
+    return marker ? marker->get<"typeId">() == kContainersMarker
+                  : sbe::Decoder<SnapshotSession>::decode(message).has_value();
+}
+
+}  // namespace
+
+bool may_lack_state(Bytes record, bool so_far) {
+    if (const auto head = sbe::Decoder<HeadRecord>::decode(record)) {
+        return !record_after<cluster::SnapshotCommanded>(*head, record);
+    }
+    const auto block = sbe::Decoder<FramesRecord>::decode(record);
+    if (!so_far || !block) {
+        return so_far;
+    }
+    SnapshotFrames frames;
+    return frames.begin(config::kMtuMax) && frames.add(record.subspan(block->encoded_length())) &&
+           !frames.has_state();
+}
 
 bool SnapshotFrames::begin(std::int32_t mtu) {
     clear();
@@ -28,6 +51,9 @@ bool SnapshotFrames::add(Bytes frames) {
         if (header.type != wire::FrameType::kData || header.frame_length > mtu_) {
             return false;
         }
+        if (!has_state_ && (header.flags & wire::flag::kBegin) != 0) {
+            has_state_ = !is_containers(frame.subspan(wire::kDataHeaderLength));
+        }
         if (blocks_.empty() || blocks_.back().size() + frame.size() > kBlockMax) {
             blocks_.emplace_back().reserve(kBlockMax);
         }
@@ -41,6 +67,7 @@ void SnapshotFrames::clear() {
     std::ranges::move(blocks_, std::back_inserter(unused_));
     blocks_.clear();
     length_ = 0;
+    has_state_ = false;
 }
 
 int SnapshotFrames::free_some() {

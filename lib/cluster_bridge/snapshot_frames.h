@@ -27,6 +27,8 @@ class SnapshotFrames {
     [[nodiscard]] const std::deque<std::vector<std::byte>>& blocks() const { return blocks_; }
     [[nodiscard]] std::int64_t length() const { return length_; }
     [[nodiscard]] std::int32_t mtu() const { return mtu_; }
+    /// The service has written something after the container's own messages.
+    [[nodiscard]] bool has_state() const { return has_state_; }
 
     /// A block is copied in one step, and is one record.
     static constexpr std::int32_t kBlockMax = 128 * 1024;
@@ -36,6 +38,11 @@ class SnapshotFrames {
     std::vector<std::vector<std::byte>> unused_;
     std::int64_t length_ = 0;
     std::int32_t mtu_ = 0;
+    bool has_state_ = false;
 };
+
+/// This is MemberOptions::may_lack_state. Older releases stored snapshots to which a service had written
+/// nothing, although nobody had asked for them.
+[[nodiscard]] bool may_lack_state(Bytes record, bool so_far);
 
 }  // namespace fulmar::bridge

@@ -74,6 +74,7 @@ class LogOpening {
     [[nodiscard]] bool ran_in_memory() const { return vote_.promise().owner != raft::kNobody; }
     [[nodiscard]] const raft::State& promised() const { return vote_.promise().state; }
     [[nodiscard]] const Promise& promise() const { return vote_.promise(); }
+    [[nodiscard]] const LogStore& store() const { return *store_; }
     [[nodiscard]] std::unique_ptr<LogStore> take_store() { return std::move(store_); }
     [[nodiscard]] std::unique_ptr<VoteFile> take_vote_file() { return std::move(vote_file_); }
     /// What recovery did or saw, a line each.

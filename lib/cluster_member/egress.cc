@@ -1,6 +1,7 @@
 #include "cluster_member/egress.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "base/plant.h"
 #include "client/offer_again.h"
@@ -33,6 +34,7 @@ int Egress::poll() {
     int work = 0;
     while (!waiting_.empty() && offer(waiting_.front().message, {})) {
         waiting_bytes_ -= waiting_.front().message.size();
+        taken_bytes_ += std::ssize(waiting_.front().message);
         waiting_.pop_front();
         ++work;
     }
@@ -49,11 +51,28 @@ void Egress::post(std::span<const std::byte> head, std::span<const std::byte> pa
         return;
     }
     waiting_.push_back({client_ != nullptr ? client_->now() : Instant{}});
+    if (waiting_.size() == 1) {
+        paced_until_ = waiting_.front().since;
+        taken_bytes_ = 0;
+    }
     std::vector<std::byte>& message = waiting_.back().message;
     message.reserve(head.size() + payload.size());
     message.insert(message.end(), head.begin(), head.end());
     message.insert(message.end(), payload.begin(), payload.end());
     waiting_bytes_ += message.size();
+}
+
+bool Egress::deserves_wait(std::size_t length, std::int64_t rate, Instant now) {
+    if (is_broken_ || is_clear() || waiting_bytes_ + length <= kHeldMax / 2) {
+        return false;
+    }
+    const auto time_for = [rate](std::int64_t bytes) {
+        return microseconds(std::min<std::int64_t>(bytes, kHeldMax) * 1'000'000 / rate);
+    };
+    paced_until_ = earlier(paced_until_ + time_for(std::exchange(taken_bytes_, 0)), now);
+    // A stream makes room in steps, of which none is longer than its longest message.
+    const std::int64_t step = is_connected() ? publication_->max_message_length() : 0;
+    return now < paced_until_ + kReaderPauseMax + time_for(step);
 }
 
 bool Egress::offer(std::span<const std::byte> head, std::span<const std::byte> payload) {

@@ -59,12 +59,9 @@ class Egress {
     [[nodiscard]] bool is_late(Instant now) const {
         return publication_ != nullptr && !is_clear() && now > waiting_.front().since + kLateAfter;
     }
-    /// With `length` more bytes, half of kHeldMax would wait, and all of it is new. A writer that pauses
-    /// meanwhile loses no client that takes so much in kBurstAgeMax.
-    [[nodiscard]] bool is_in_burst(std::size_t length, Instant now) const {
-        return !is_broken_ && !is_clear() && waiting_bytes_ + length > kHeldMax / 2 &&
-               now < waiting_.front().since + kBurstAgeMax;
-    }
+    /// Returns whether a writer should wait with `length` more bytes: half of kHeldMax would wait, and the
+    /// client still takes `rate` bytes a second.
+    [[nodiscard]] bool deserves_wait(std::size_t length, std::int64_t rate, Instant now);
 
     /// Encodes M with `fill(encoder)`; the application's bytes may follow it.
     template <class M, class Fill>
@@ -100,7 +97,7 @@ class Egress {
   private:
     /// With all endpoints of a cluster in it.
     static constexpr std::size_t kHeadMax = 4096;
-    static constexpr Duration kBurstAgeMax = seconds(1);
+    static constexpr Duration kReaderPauseMax = seconds(1);
     static constexpr Duration kLateAfter = milliseconds(100);
 
     struct Waiting {
@@ -122,6 +119,9 @@ class Egress {
     ExclusivePublication* publication_ = nullptr;  // that of stream_, once it is there
     std::deque<Waiting> waiting_;
     std::size_t waiting_bytes_ = 0;
+    /// Since the queue was last empty, the client has kept its rate until then, and has taken so much more.
+    Instant paced_until_;
+    std::int64_t taken_bytes_ = 0;
     bool is_broken_ = false;
     bool has_overflowed_ = false;
     bool is_closing_ = false;

@@ -13,6 +13,13 @@
 
 namespace fulmar::cluster {
 
+/// What a leader adds to its term's first event.
+struct TermMark {
+    /// The event's appVersion, by which the service knows a log as its own. It is 0 only without a container.
+    std::int32_t number = 0;
+    std::span<const std::byte> record{};  ///< It follows the event.
+};
+
 class ExternalService : public ClusterService {
   public:
     /// Offers the next committed entry, which ends at `end`. After false, the same one is offered again.
@@ -23,12 +30,12 @@ class ExternalService : public ClusterService {
     [[nodiscard]] virtual Result<int> do_chores(Instant now) = 0;
     [[nodiscard]] virtual Instant next_due(Instant now) const = 0;
 
-    /// A leader's first event has this number, by which the service knows a log as its own. It is not 0.
-    [[nodiscard]] virtual std::int32_t mark() const = 0;
+    [[nodiscard]] virtual TermMark mark() const = 0;
     /// Clients' messages wait in their streams while this holds.
     [[nodiscard]] virtual bool is_behind() const = 0;
-    /// Unless this is kFine, the member does not campaign, and passes the lead on.
-    [[nodiscard]] virtual ContainerState state() const = 0;
+    /// Sets the facts about the container. Unless its state is kFine, the member does not campaign, and
+    /// passes the lead on.
+    virtual void describe(MemberHealth& health) const = 0;
 };
 
 }  // namespace fulmar::cluster

@@ -218,7 +218,7 @@ bool Ingress::on_admin_request(const sbe::Decoder<AdminRequest>& request) {
         code = AdminResponseCode::kError;
         message = "Unknown request type";
     } else if (!log_.act_once({login_author(session->principal), "cluster snapshot"},
-                   [this] { return log_.append_action(ClusterAction::kSnapshot); })) {
+                   [this] { return log_.append_commanded_snapshot(options_.make_external != nullptr); })) {
         code = AdminResponseCode::kError;
         message = "The log takes nothing now: try again";
     }

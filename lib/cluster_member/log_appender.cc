@@ -71,33 +71,40 @@ std::int64_t LogAppender::position_behind(std::size_t length) const {
            wire::align_frame(wire::kDataHeaderLength + static_cast<std::int32_t>(length));
 }
 
-bool LogAppender::append_new_term(raft::MemberId leader, std::int64_t base, std::int32_t mark) {
-    constexpr std::size_t kLength = sbe::encoded_length<NewLeadershipTermEvent>;
+bool LogAppender::append_new_term(
+    raft::MemberId leader, std::int64_t base, std::int32_t mark, std::span<const std::byte> record) {
+    const std::size_t length = sbe::encoded_length<NewLeadershipTermEvent> + record.size();
     return takes() && is_taken(client::offer_again([&] {
         sbe::Encoder<NewLeadershipTermEvent> event(buffer_);
         event.set<"leadershipTermId">(term_)
-            .set<"logPosition">(position_behind(kLength))
+            .set<"logPosition">(position_behind(length))
             .set<"timestamp">(time_ns_)
             .set<"termBaseLogPosition">(base)
             .set<"leaderMemberId">(leader)
             .set<"logSessionId">(log_session_id(term_))
             .set<"timeUnit">(ClusterTimeUnit::kNanos)
             .set<"appVersion">(mark);
-        return publication_->offer(*event.finish());
+        return publication_->offer(std::array<std::span<const std::byte>, 2>{*event.finish(), record});
     }));
 }
 
-bool LogAppender::append_action(ClusterAction action) {
-    constexpr std::size_t kLength = sbe::encoded_length<ClusterActionRequest>;
+bool LogAppender::append_action(ClusterAction action, std::span<const std::byte> record) {
+    const std::size_t length = sbe::encoded_length<ClusterActionRequest> + record.size();
     return takes() && is_taken(client::offer_again([&] {
         sbe::Encoder<ClusterActionRequest> event(buffer_);
         event.set<"leadershipTermId">(term_)
-            .set<"logPosition">(position_behind(kLength))
+            .set<"logPosition">(position_behind(length))
             .set<"timestamp">(time_ns_)
             .set<"action">(action)
             .set<"flags">(0);
-        return publication_->offer(*event.finish());
+        return publication_->offer(std::array<std::span<const std::byte>, 2>{*event.finish(), record});
     }));
+}
+
+bool LogAppender::append_commanded_snapshot(bool has_container) {
+    std::array<std::byte, sbe::encoded_length<SnapshotCommanded>> record{};
+    const auto bytes = sbe::Encoder<SnapshotCommanded>(record).finish();
+    return append_action(ClusterAction::kSnapshot, bytes->first(has_container ? bytes->size() : 0));
 }
 
 bool LogAppender::append_history(Level level, const HistoryId& id, BranchCause cause) {

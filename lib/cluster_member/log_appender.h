@@ -76,10 +76,13 @@ class LogAppender {
     [[nodiscard]] bool append_message(std::int64_t session_id, std::span<const std::byte> payload);
     [[nodiscard]] bool append_command(
         const sbe::Decoder<Command>& command, std::span<const std::byte> payload);
-    /// The first of a term, behind `base`. Its appVersion is ExternalService::mark(), or 0.
-    [[nodiscard]] bool append_new_term(raft::MemberId leader, std::int64_t base, std::int32_t mark = 0);
+    /// The first of a term, behind `base`. The last two arguments are those of a TermMark.
+    [[nodiscard]] bool append_new_term(raft::MemberId leader, std::int64_t base, std::int32_t mark = 0,
+        std::span<const std::byte> record = {});
     [[nodiscard]] bool append_membership(const raft::Membership& membership);
-    [[nodiscard]] bool append_action(ClusterAction action);
+    [[nodiscard]] bool append_action(ClusterAction action, std::span<const std::byte> record = {});
+    /// A user has asked for this snapshot. A container's log notes that (cluster::SnapshotCommanded).
+    [[nodiscard]] bool append_commanded_snapshot(bool has_container);
     /// Begins a history here, without a cut.
     [[nodiscard]] bool append_history(Level level, const HistoryId& id, BranchCause cause);
 

@@ -37,8 +37,9 @@ void Member::begin_term() {
         clients_.sessions().prepare(state_.sessions(), now_);
     }
     appender_.set_time(health_.time().at(now_));
-    has_begun_term_ = appender_.append_new_term(
-        options_.id, streams_.order().position, external_ != nullptr ? external_->mark() : 0);
+    const TermMark mark = external_ != nullptr ? external_->mark() : TermMark{};
+    has_begun_term_ =
+        appender_.append_new_term(options_.id, streams_.order().position, mark.number, mark.record);
     FULMAR_SIM_ASSERT(!has_begun_term_ || appender_.end() > streams_.order().position,
         "a term's first event follows the log of earlier terms");
 }

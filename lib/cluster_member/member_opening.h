@@ -37,6 +37,8 @@ class MemberOpening {
     [[nodiscard]] LogOpening& log() { return *log_; }
     /// What the state has to be loaded from before anything is applied, and all others on disk.
     [[nodiscard]] const std::optional<SnapshotHead>& snapshot() const { return search_.newest(); }
+    /// That snapshot may lack a service's state, and the whole log is there. The state then begins at 0.
+    [[nodiscard]] bool passed_over() const { return passed_over_; }
     [[nodiscard]] std::vector<std::int64_t> snapshots() const { return search_.positions(); }
     [[nodiscard]] const DirectoryMarks& marks() const { return search_.marks(); }
     /// What recovery did or saw, a line each.
@@ -46,6 +48,7 @@ class MemberOpening {
     void open_log();
     void conclude();
     void check_owner();
+    [[nodiscard]] SnapshotInput::Taker judge_for(const MemberOptions& options);
 
     archive::StorageHub& hub_;
     SnapshotSearch search_;
@@ -53,6 +56,8 @@ class MemberOpening {
     LogOpening::Subject subject_;
     std::unique_ptr<LogOpening> log_;
     std::optional<Error> error_;
+    bool may_lack_state_ = false;
+    bool passed_over_ = false;
 };
 
 }  // namespace fulmar::cluster

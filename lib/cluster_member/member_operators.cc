@@ -217,7 +217,8 @@ Status Member::on_verb(OperatorVerb verb, std::int32_t member) {
         return fulmar::fail(ErrorCode::kGeneric, why_not_serving());
     }
     const auto append_action = [this](ClusterAction action) -> Status {
-        return appender_.append_action(action)
+        return (action == ClusterAction::kSnapshot ? appender_.append_commanded_snapshot(external_ != nullptr)
+                                                   : appender_.append_action(action))
                    ? Status(Done{})
                    : Status(fulmar::fail(
                          ErrorCode::kResourceTemporarilyUnavailable, "the log takes nothing now: try again"));

@@ -16,7 +16,8 @@ namespace {
 /// A leader cannot see these in a follower. Nor can it see the troubles of a follower's driver.
 constexpr std::array kKnownOnlyToItself{health::Kind::kRingMissing, health::Kind::kMayFoundAlone,
     health::Kind::kSequencerDisabled, health::Kind::kSnapshotFailing, health::Kind::kMemberBehind,
-    health::Kind::kAwaitsTakeover, health::Kind::kWaitsForRoom, health::Kind::kNoContainer};
+    health::Kind::kAwaitsTakeover, health::Kind::kWaitsForRoom, health::Kind::kNoContainer,
+    health::Kind::kContainerThrew};
 
 /// Returns the other zone that has all silent voters, if no leader can be elected without them.
 std::string_view zone_that_holds_up(

@@ -94,12 +94,15 @@ struct MemberOptions {
     LoginDigests login_digests{};
 
     /// The names of its services, by which members find out that one runs others. Empty: nobody is told.
-    /// Settings on which their results depend may follow after a semicolon.
+    /// It is the text of a ServiceNames.
     std::string services;
 
     LayerOptions layer;
     /// Makes the only service, each time that the member opens its directory. Empty: the services run inside.
     std::function<std::unique_ptr<ExternalService>(const LayerPorts&)> make_external{};
+    /// It gets each record of that service in a snapshot, and its own last result, which begins as false. The
+    /// last result says whether the snapshot may lack the service's state.
+    std::function<bool(std::span<const std::byte> record, bool so_far)> may_lack_state{};
 
     /// A new cluster starts at the lowest level that one of its members names here. Later it has no effect.
     Level first_level = kNewestLevel;

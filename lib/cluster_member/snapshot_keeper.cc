@@ -32,7 +32,9 @@ SnapshotKeeper::SnapshotKeeper(const Parts& parts, MemberOpening& opening, std::
       server_(options_, parts.client, storage_, options_.snapshot_stream_id, kSnapshotReaderTimeout),
       fetch_(options_, parts.client, storage_, links_, seed),
       copy_({options_, storage_, node_, state_}, opening.marks()) {
-    if (opening.snapshot()) {
+    if (opening.passed_over()) {
+        passed_over_ = opening.snapshot()->position;
+    } else if (opening.snapshot()) {
         loading_ = std::make_unique<SnapshotInput>(storage_, snapshot_name(opening.snapshot()->position),
             [this](std::span<const std::byte> record) { return state_.load_snapshot(record); });
     }

@@ -182,6 +182,7 @@ class SnapshotKeeper {
 
     SnapshotShelf shelf_;
     std::unique_ptr<SnapshotInput> loading_;
+    std::optional<std::int64_t> passed_over_;  // No snapshot up to this position replaces any log.
 
     std::int64_t last_action_;
     bool is_wished_ = false;  // to be taken, here

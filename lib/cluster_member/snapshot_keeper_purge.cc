@@ -89,7 +89,7 @@ bool SnapshotKeeper::knows_claims() const {
 }
 
 void SnapshotKeeper::tidy(Instant now) {
-    if (!knows_claims() || copy_.holds_files()) {
+    if (!knows_claims() || copy_.holds_files() || (passed_over_ && counted() <= *passed_over_)) {
         return;
     }
     const std::int64_t all_before = counted();

@@ -124,6 +124,13 @@ Status SettingsLoader::apply_name(
         return Done{};
     }
     if (is_aeron_name(name)) {
+        // Aeron's own names have dots between their words.
+        if (layer == SettingLayer::kFile && std::ranges::count(name, '.') == 1 &&
+            name.find('-') != std::string_view::npos) {
+            if (const std::string right = right_table(table_, name); !right.empty()) {
+                warnings_.push_back(where + ": [aeron] is for Aeron's properties: " + right);
+            }
+        }
         if (const SettingRow* row = table_.find_property(name)) {
             give(*row, value, layer, where, true);
         } else if (!as_property(name).starts_with(scope_.property_prefix)) {

@@ -132,6 +132,10 @@ struct MemberHealth {
     bool leads = false;
     Stall stall = Stall::kNone;
     ContainerState container = ContainerState::kFine;
+    /// The exceptions that the container has caught since its start, except those of snapshots.
+    std::int64_t container_errors = 0;
+    /// The session for whose client the container's service has waited for some seconds, or 0.
+    std::int64_t awaited_session = 0;
     /// The other members whose addresses this one knows.
     std::vector<PeerHealth> peers;
     int voters = 0;
@@ -302,6 +306,9 @@ inline void add_container_state(health::Trouble& trouble, const MemberHealth& of
     trouble.when(kContainerStateNames.at(state < kContainerStateNames.size() ? state : 0), true)
         .when("stops", of.leads || !of.has_leader);
 }
+inline void add_awaited_session(health::Trouble& trouble, const MemberHealth& of) {
+    trouble.with("session", of.awaited_session);
+}
 
 /// A member allocates its counters in this order, so a new row goes last.
 inline constexpr auto kHealthFacts = std::to_array<HealthFact>({
@@ -388,6 +395,13 @@ inline constexpr auto kHealthFacts = std::to_array<HealthFact>({
         {.states = kContainerStateNames,
             .trouble = health::Kind::kNoContainer,
             .add_figures = add_container_state}},
+    {&MemberHealth::container_errors, 7574, "Cluster container errors",
+        "fulmar_cluster_container_errors_total",
+        "Exceptions that a member's Java container has caught, except those of snapshots.",
+        {.trouble = health::Kind::kContainerThrew}},
+    {&MemberHealth::awaited_session, 7575, "Cluster awaited session", "fulmar_cluster_awaited_session",
+        "The session whose slow client has held a Java service back for 5 s, or 0.",
+        {.trouble = health::Kind::kServiceWaits, .add_figures = add_awaited_session}},
 });
 
 /// Returns the type id of a field's counter. It does not compile for a field without a row.

@@ -197,6 +197,14 @@ constexpr auto kTable = std::to_array<KindRow>({
         "[[{?doubled}stop one of the two, or wait 10 s if one was killed|{?hangs}see its output and its threads, and restart it with its member|"
         "start a ClusteredServiceContainer with the member's `driver-dir` and `cluster-id`; "
         "if one runs, see its output, and restart it unless it is still starting]]"},
+    {Kind::kContainerThrew, "container_threw", kWarning, kMember, "fulmar_troubles", "FulmarTroubleLasts",
+        "{its} Java container has caught an exception, so its service's state may differ from the others'",
+        "see the container's output; an answer may be an eighth of `log-term-length` at most; restart the member "
+        "and its container to rebuild the state from the log"},
+    {Kind::kServiceWaits, "service_waits", kWarning, kMember, "fulmar_troubles", "FulmarTroubleLasts",
+        "{its} Java service waits while [[the client of session {session}|a client]] reads a long answer, so "
+        "other clients wait too",
+        "let that client read faster or ask for less, or raise `container.slowest-client` to end such sessions"},
     {Kind::kIngressLost, "ingress_lost", kCritical, kMember, "fulmar_troubles", "FulmarTroubleLasts",
         "{it} has lost the link or the address at which clients reach it, so it leads only if no other "
         "member can serve them",

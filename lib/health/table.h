@@ -45,6 +45,8 @@ enum class Kind : std::uint8_t {
     kMembersDiffer,
     kSequencerDisabled,
     kNoContainer,
+    kContainerThrew,
+    kServiceWaits,
     kIngressLost,
     kClientsLost,
     kAnswersLost,

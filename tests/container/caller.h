@@ -54,6 +54,12 @@ class Caller {
         return session_->poll(now);
     }
 
+    /// Makes the next request an empty one. Returns the session that it will close.
+    std::int64_t say_farewell() {
+        sent_ += kFarewellEach - 1 - sent_ % kFarewellEach;
+        return session_ != nullptr ? session_->cluster_session_id() : 0;
+    }
+
     bool is_sending = true;
     bool is_sound = true;  ///< The answers were in order, and had their lengths.
     std::int64_t answered = 0;
@@ -63,9 +69,12 @@ class Caller {
     bool was_too_slow = false;
 
   private:
+    static constexpr std::int64_t kFarewellEach = 211;
+
     static std::size_t length_of(std::int64_t number) {
-        return number % 211 == 0 ? 0
-                                 : 8 + static_cast<std::size_t>(number * 37 % (number % 7 == 0 ? 4000 : 100));
+        return number % kFarewellEach == 0
+                   ? 0
+                   : 8 + static_cast<std::size_t>(number * 37 % (number % 7 == 0 ? 4000 : 100));
     }
 
     void connect() {

@@ -1,10 +1,11 @@
 // The stand-in or its caller as a process, with the arguments and the output of
 // tests/interop/programs/Tally.java. usage: tally container DRIVER_DIR FOLDER BALLAST | tally caller
-// DRIVER_DIR ID=HOST:PORT,... The container obeys the files `hang`, `fail-start` and `fail-snapshot` in its
-// folder.
+// DRIVER_DIR ID=HOST:PORT,... The container obeys the files `hang`, `throw`, `fail-start`, `fail-snapshot`
+// and `write-nothing` in its folder, and writes its terms' versions to the file `versions` there.
 #include <cstdio>
 #include <filesystem>
 #include <fmt/format.h>
+#include <fstream>
 
 #include "fulmar/idle.h"
 #include "tests/container/caller.h"
@@ -33,9 +34,12 @@ void run(Client& client, auto step, auto look) {
 }
 
 void run_container(Client& client, const std::filesystem::path& folder, std::size_t ballast) {
-    StandIn::Habits habits{.ballast = ballast, .fails_start = exists(folder / "fail-start")};
+    StandIn::Habits habits{.ballast = ballast,
+        .fails_start = exists(folder / "fail-start"),
+        .writes_nothing = exists(folder / "write-nothing")};
     StandIn container(client, habits);
     bool hangs = false;
+    std::size_t terms = 0;
     run(
         client, [&] { return container.has_ended() ? -1
                              : hangs               ? 0
@@ -43,6 +47,11 @@ void run_container(Client& client, const std::filesystem::path& folder, std::siz
         [&] {
             hangs = exists(folder / "hang");
             habits.fails_snapshot = exists(folder / "fail-snapshot");
+            habits.throws = exists(folder / "throw");
+            if (std::exchange(terms, container.versions().size()) != container.versions().size()) {
+                std::ofstream(folder / "versions")
+                    << fmt::format("{}\n", fmt::join(container.versions(), " "));
+            }
             const Tally& tally = container.tally();
             return fmt::format(
                 R"({{"position":{},"hash":{},"requests":{},"messages":{},"timers":{},"sessions":{},"fault":"{}"}})",

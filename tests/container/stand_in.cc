@@ -7,6 +7,7 @@ namespace {
 
 constexpr std::int32_t kCommitType = 203;
 constexpr std::int32_t kRecoveryType = 204;
+constexpr std::int32_t kErrorsType = 215;
 constexpr std::int64_t kHourMs = 3'600'000;
 constexpr std::int64_t kHeartbeat = -1;
 
@@ -95,6 +96,11 @@ int StandIn::poll() {
     if (has_ended_ || client_.is_closed()) {
         return 0;
     }
+    if (habits_.throws && !errors_.is_asked()) {
+        errors_ = {client_, {kErrorsType, {}, "Cluster Container Errors"}};
+    } else if (errors_.is_asked() && errors_.poll()) {
+        errors_.set(1);
+    }
     int work = 0;
     for (; !steps_.empty() && steps_.front()(); ++work) {
         steps_.pop_front();
@@ -161,6 +167,7 @@ void StandIn::on_entry(View entry, std::int64_t position) {
         expect(tally_.sessions.erase(subject) == 1, "an unknown session closes");
     } else if (kind == kNewTerm) {
         expect(subject == position, "a term's event names another position");
+        versions_.push_back(at<std::int32_t>(entry, 52));
     } else if (kind == kAction && at<std::int32_t>(entry, 32) == 2) {
         take_snapshot();
     }
@@ -175,6 +182,8 @@ void StandIn::set_heartbeat() {
 
 void StandIn::on_request(std::int64_t session, View payload) {
     expect(tally_.sessions.contains(session), "a request has no session");
+    expect(!has_closed(session) || closed_.at(session) == versions_.size(),
+        "a closed session goes on in a later term");
     const std::int64_t number = ++tally_.requests;
     tally_.timers.insert(number);
     // Only a heartbeat that is about to fire is moved, so that no request repairs a lost one.
@@ -195,6 +204,11 @@ void StandIn::on_request(std::int64_t session, View payload) {
         if (answers_.request < 0) {
             open(answers_, "aeron:ipc", static_cast<std::int32_t>(answer_stream_));
         }
+        then([this] {
+            expect(answers_.publication->max_payload_length() >= 65'000,
+                "a long claim would throw on the leader");
+            return true;
+        });
         const Message header = to_member(kMessage, std::int64_t{0}, session, time_);
         for (; burst_sent_ < habits_.burst; ++burst_sent_) {
             send(answers_, with_bytes(header, Message(4000)));
@@ -202,6 +216,7 @@ void StandIn::on_request(std::int64_t session, View payload) {
         send(answers_, with_bytes(header, payload));
     }
     if (payload.empty()) {
+        closed_.try_emplace(session, versions_.size());
         send(requests_, to_member(kCloseSession, session));
     }
 }

@@ -4,9 +4,11 @@
 
 #include <deque>
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 
+#include "client/pending_counter.h"
 #include "client/requested.h"
 #include "fulmar/fragment_assembler.h"
 #include "tests/container/packing.h"
@@ -21,7 +23,9 @@ class StandIn {
         std::size_t ballast = 0;  ///< the further bytes in each snapshot
         bool fails_start = false;
         bool fails_snapshot = false;
-        int burst = 0;  ///< It sends so many further answers of 4 kB with the number 0, once.
+        bool writes_nothing = false;  ///< Its snapshots have only the container's markers.
+        bool throws = false;          ///< It counts an exception, once.
+        int burst = 0;                ///< It sends so many further answers of 4 kB with the number 0, once.
     };
 
     StandIn(Client& client, const Habits& habits);
@@ -30,6 +34,9 @@ class StandIn {
 
     [[nodiscard]] const Tally& tally() const { return tally_; }
     [[nodiscard]] bool has_loaded() const { return has_loaded_; }
+    /// The appVersion of each term that it has seen.
+    [[nodiscard]] const std::vector<std::int32_t>& versions() const { return versions_; }
+    [[nodiscard]] bool has_closed(std::int64_t session) const { return closed_.contains(session); }
     /// The member has freed its counter, or the start has failed.
     [[nodiscard]] bool has_ended() const { return has_ended_; }
     /// The first rule that the member has broken.
@@ -83,6 +90,9 @@ class StandIn {
     std::int64_t answer_stream_ = 0;
     bool leads_ = false;
     int burst_sent_ = 0;
+    client::PendingCounter errors_;
+    std::vector<std::int32_t> versions_;
+    std::map<std::int64_t, std::size_t> closed_;  // the number of terms before each session was closed
 
     Outlet archive_;
     client::Requested<Subscription> archive_answers_;

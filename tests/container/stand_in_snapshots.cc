@@ -10,6 +10,7 @@ constexpr std::int32_t kRecordingType = 100;
 constexpr std::int32_t kResponseStream = 121;
 constexpr std::int32_t kReplayStream = 103;
 constexpr std::int32_t kSnapshotStream = 106;
+constexpr std::uint16_t kMarker = 100;
 constexpr std::size_t kPartLength = 5000;  // It takes several frames.
 
 enum ArchiveTemplate : std::uint16_t { kClose = 3, kReplay = 6, kPosition = 12, kConnect = 58, kRecord = 63 };
@@ -64,6 +65,10 @@ void StandIn::take_snapshot() {
     }
     state.resize(state.size() + habits_.ballast);
     put(state, state.size());
+    if (habits_.writes_nothing) {
+        constexpr std::int64_t kContainers = 2;
+        state = to_member(kMarker, kContainers, position_, std::int64_t{0}, 0, 2, 0, 0);
+    }
 
     connect_archive();
     then([this] { return snapshot_.await(client_, "aeron:ipc?alias=snapshot", kSnapshotStream).value(); });
@@ -120,6 +125,9 @@ void StandIn::read_snapshot(Image& image) {
     FragmentAssembler parts(
         [&state](View part, const Header& /*header*/) { state = with_bytes(std::move(state), part); });
     while (image.poll(parts, 100) > 0) {
+    }
+    if (habits_.writes_nothing) {
+        return;
     }
     has_loaded_ = !state.empty() && at<std::size_t>(state, state.size() - 8) == state.size() - 8;
     if (!has_loaded_) {

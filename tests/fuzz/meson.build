@@ -5,6 +5,7 @@
 #   build-fuzz/tests/fuzz/frame_fuzz -max_total_time=60 tests/fuzz/corpus/frame
 fuzz_targets = {
     'archive_files': [archive_dep],
+    'bridge': [cluster_bridge_dep],
     'cluster_snapshot': [sequencer_leader_dep, cluster_services_dep],
     'cnc_open': [layout_dep],
     'commands': [layout_dep],

@@ -190,6 +190,8 @@ constexpr std::array kContainer{
         "a timer whose event was lost with the lead is not due again"},
     PlantRow{Plant::kMessageForgotten, "message-forgotten",
         "a service's message that was lost with the lead is not appended again"},
+    PlantRow{Plant::kCloseForgotten, "close-forgotten",
+        "a session that the service has closed goes on under the next leader"},
     PlantRow{Plant::kMovedTimerStays, "moved-timer-stays",
         "a timer that was moved before it fired outlives its event on a slow member"},
     PlantRow{Plant::kLateEventCancels, "late-event-cancels",

@@ -13,8 +13,8 @@ unit_dep = declare_dependency(link_with: [unit_main, golden_directory], include_
 unit_groups = {}
 foreach module : ['base', 'ring', 'sbe', 'wire', 'layout', 'port', 'config', 'observe', 'net', 'term', 'transport', 'client', 'agent',
         'drivers', 'archive', 'raft', 'cluster', 'cluster_services', 'archive_client', 'cluster_client', 'archive_server',
-        'cluster_log', 'cluster_member', 'exchange', 'feed', 'sequencer', 'sequencer_leader', 'sequencer_places', 'sequencer_retention',
-        'sequencer_client', 'sequencer_snapshots', 'restore', 'health', 'metrics', 'backup', 'doctor', 'secure', 'watch']
+        'cluster_log', 'cluster_member', 'cluster_bridge', 'exchange', 'feed', 'sequencer', 'sequencer_leader', 'sequencer_places',
+        'sequencer_retention', 'sequencer_client', 'sequencer_snapshots', 'restore', 'health', 'metrics', 'backup', 'doctor', 'secure', 'watch']
     subdir(module)
 endforeach
 
@@ -27,8 +27,8 @@ unit_programs = {
     'archive': ['archive_client', 'archive_server', 'archive'],
     'cores': ['raft', 'cluster_services', 'cluster', 'exchange', 'sequencer'],
     'clients': ['cluster_client', 'sequencer_client'],
-    'member': ['sequencer_leader', 'sequencer_retention', 'sequencer_places', 'sequencer_snapshots', 'sequencer_snapshots flow',
-        'cluster_log', 'cluster_member whole', 'cluster_member', 'cluster_member images'],
+    'member': ['cluster_bridge', 'sequencer_leader', 'sequencer_retention', 'sequencer_places', 'sequencer_snapshots',
+        'sequencer_snapshots flow', 'cluster_log', 'cluster_member whole', 'cluster_member', 'cluster_member images'],
     'tools': ['health', 'metrics', 'settings', 'export', 'watch', 'backup', 'restore', 'sbe', 'doctor'],
     'threads': ['agent threads', 'drivers threads', 'drivers handles', 'drivers output', 'drivers workers', 'ring threads', 'client threads', 'observe threads'],
     'steady': ['secure', 'base steady', 'cluster_client steady', 'sequencer_client steady', 'exchange steady', 'cluster_log steady',

@@ -9,6 +9,7 @@
 #include "apps/fulmar/command.h"
 #include "base/printable.h"
 #include "base/units.h"
+#include "cluster/service_names.h"
 #include "config/advice.h"
 
 namespace fulmar::cli {
@@ -16,16 +17,9 @@ namespace {
 
 using Json = nlohmann::ordered_json;
 
-/// See MemberOptions::services.
-constexpr std::string_view kBeforeSettings = "; ";
-
 /// Members name the sequencer after their services, but it has a setting of its own.
 std::vector<std::string> configured_services(const backup::ClusterFacts& cluster) {
-    const std::string list = cluster.services.substr(0, cluster.services.find(kBeforeSettings));
-    std::vector<std::string> names;
-    for (std::size_t at = 0; at < list.size(); at += names.back().size() + 2) {
-        names.push_back(list.substr(at, list.find(", ", at) - at));
-    }
+    std::vector<std::string> names = cluster::ServiceNames::parse(cluster.services).names;
     std::erase(names, "sequencer");
     return names;
 }
@@ -37,12 +31,10 @@ std::string restored_settings(const backup::ClusterFacts& cluster) {
         name = fmt::format("\"{}\"", name);
     }
     const bool has_library = cluster.services.find(".so") != std::string::npos;
-    const std::size_t settings_at = cluster.services.find(kBeforeSettings);
-    return fmt::format("log-term-length = {}, log-mtu = {}, services = [{}]{}{}{}", cluster.term_length,
+    const std::vector<std::string> settings = cluster::ServiceNames::parse(cluster.services).settings;
+    return fmt::format("log-term-length = {}, log-mtu = {}, services = [{}]{}{}{}{}", cluster.term_length,
         cluster.mtu, fmt::join(services, ", "), has_library ? " with each library's path and settings" : "",
-        settings_at == std::string::npos
-            ? ""
-            : ", " + cluster.services.substr(settings_at + kBeforeSettings.size()),
+        settings.empty() ? "" : ", ", fmt::join(settings, ", "),
         cluster.is_sequencer ? ", sequencer.enabled = true" : "");
 }
 

@@ -38,7 +38,8 @@ enum Event : std::uint8_t {
     kSnapshotTooLong,
     kSnapshotInstalled,
     kBurst,
-    kEgressShared
+    kEgressShared,
+    kClosedBeforeLeader
 };
 
 constexpr Scheduler::Pace kPace{microseconds(10), microseconds(500)};
@@ -263,6 +264,9 @@ class Run {
         if (round == 0 && seed_ % 100 == 19) {
             return share_egress();
         }
+        if (round == 0 && seed_ % 20 == 1) {
+            return close_before_leader(*leader());
+        }
         constexpr std::array kDrawn{kMemberKilled, kMemberKilled, kAllKilled, kContainerKilled,
             kContainerSlow, kContainerSlow, kContainerDoubled, kCut, kCut, kTransfer, kSnapshotFailed};
         const Event event =
@@ -291,12 +295,38 @@ class Run {
         count(kBurst);
         machine.habits.burst = 10'000;
         await("the burst's last answer", [&] { return caller().of_burst == machine.habits.burst; });
+        // It reads 2 MB/s, for longer than a container may hang.
+        caller().pause = milliseconds(5);
+        machine.habits.burst += 6'000;
+        for (int half = 0; half < 2; ++half) {
+            await("a long download",
+                [&, until = caller().of_burst + 3'000] { return caller().of_burst >= until; });
+        }
+        if (leader() != &machine) {
+            verdict_.fail("a leader that waits for a client has lost the lead");
+        }
         caller().pause = milliseconds(50);
-        machine.habits.burst *= 2;
-        run_for(milliseconds(2500));
+        machine.habits.burst += 10'000;
+        run_for(milliseconds(3500));
         caller().pause = {};
         await("telling a slow caller of its end", [this] { return caller().was_too_slow; });
         machine.habits.burst = 0;
+    }
+
+    /// The followers' services close a session, and the leader dies before its own has.
+    void close_before_leader(Machine& first) {
+        first.hangs_until = Instant::never();
+        const std::int64_t session = caller().say_farewell();
+        run_for(milliseconds(15));
+        for (Machine& each : machines_) {
+            each.container->each_life([&](const SimProcess::Life& life) {
+                if (static_cast<const ContainerLife&>(life).stand_in.has_closed(session)) {
+                    count(kClosedBeforeLeader);
+                }
+            });
+        }
+        kill(first, milliseconds(300));
+        first.hangs_until = {};
     }
 
     void share_egress() {

@@ -11,6 +11,8 @@ from harness.container_rig import ContainerCluster, said
 from harness.metrics import read
 
 SAMPLE = pathlib.Path(__file__).parents[2] / 'golden/container.tar.xz'
+EMPTY_SAMPLE = SAMPLE.with_name('container-empty.tar.xz')
+SECOND_SAMPLE = SAMPLE.with_name('container-2.tar.xz')
 
 
 class ContainerTest(SystemTest):
@@ -87,6 +89,94 @@ class Life(ContainerTest):
         cluster.await_answers()
 
 
+class State(ContainerTest):
+    def writing_nothing(self, **settings):
+        cluster = self.cluster(1, **settings)
+        (cluster.folder(cluster.members[0]) / 'write-nothing').touch()
+        return cluster, cluster.members[0]
+
+    def restarted(self, cluster, **settings):
+        cluster.kill_pairs()
+        cluster.start_pairs(**settings)
+        cluster.await_whole()
+
+    def versions(self, cluster, count):
+        file = cluster.folder(cluster.members[0]) / 'versions'
+        return await_that(lambda: file.exists() and len(seen := file.read_text().split()) == count and seen, 'the terms')
+
+    def unpack(self, sample, member):
+        with tarfile.open(sample) as files:
+            files.extractall(member.dir)
+
+    def pack(self, sample, cluster):
+        print(cluster.settle())
+        cluster.members[0].process.stop()
+        with tarfile.open(sample, 'x:xz') as files:
+            files.add(cluster.members[0].dir, '.')
+
+    def test_an_automatic_snapshot_without_state_fails_and_a_commanded_one_counts(self):
+        cluster, member = self.writing_nothing(**{'snapshot-interval': '128k'})
+        cluster.start_pairs()
+        cluster.await_answers(600)
+        self.await_verdict(cluster, member, 'At risk', 'onTakeSnapshot wrote nothing')
+        requests = cluster.settle()['requests']
+        self.restarted(cluster)
+        await_that(lambda: cluster.settle()['requests'] >= requests, 'the state from the log')
+        cluster.snapshot()
+        self.restarted(cluster)
+        self.assertNotIn('wrote nothing', member.process.output())
+        self.assertEqual(said(cluster.containers[member]).get('requests', 0), 0)
+
+    def test_a_service_without_state_may_say_so(self):
+        cluster, member = self.writing_nothing(**{'snapshot-interval': '128k', 'container.empty-snapshots': True})
+        cluster.start_pairs()
+        await_that(lambda: cluster.await_answers() or member.status()['log_begin'] > 0, 'a purge', 60)
+
+    def write_empty_sample(self):
+        cluster, _ = self.writing_nothing()
+        cluster.start_pairs()
+        cluster.await_answers()
+        cluster.snapshot()
+        cluster.await_answers()
+        self.pack(EMPTY_SAMPLE, cluster)
+
+    def test_an_older_releases_snapshot_without_state_is_passed_over(self):
+        cluster, member = self.writing_nothing()
+        self.unpack(EMPTY_SAMPLE, member)
+        cluster.start_pairs(**{'container.app-version': '0.0.7'})
+        await_that(lambda: cluster.settle()['requests'] == 235, 'all stored requests')
+        self.assertIn('so the whole log is replayed', member.process.output())
+        self.assertEqual(self.versions(cluster, 2), ['7', '7'])
+
+    def write_second_sample(self):
+        cluster, _ = self.writing_nothing()
+        cluster.start_pairs()
+        cluster.await_answers()
+        cluster.snapshot()
+        self.restarted(cluster, **{'container.app-version': '0.0.2'})
+        self.versions(cluster, 1)
+        cluster.members[0].process.stop()
+        with tarfile.open(SECOND_SAMPLE, 'x:xz') as files:
+            files.add(cluster.members[0].dir, '.')
+
+    def test_the_sample_with_a_version_and_a_commanded_snapshot_opens(self):
+        cluster, member = self.writing_nothing()
+        self.unpack(SECOND_SAMPLE, member)
+        cluster.start_pairs(**{'container.app-version': '0.0.3'})
+        self.assertEqual(self.versions(cluster, 2), ['2', '3'])
+
+    def test_a_replayed_term_keeps_its_version(self):
+        cluster = self.serving(1)
+        self.restarted(cluster, **{'container.app-version': '0.1.0'})
+        self.assertEqual(self.versions(cluster, 2), ['1', '256'])
+
+    def test_a_followers_exception_shows_at_the_leader(self):
+        cluster = self.serving()
+        member = cluster.members[cluster.leader().id - 1]
+        (cluster.folder(member) / 'throw').touch()
+        self.await_verdict(cluster, cluster.leader(), 'At risk', f"member {member.id}'s Java container has caught an exception")
+
+
 class Outages(ContainerTest):
     def check_outage(self, begin):
         cluster = self.serving()
@@ -106,6 +196,18 @@ class Outages(ContainerTest):
         (cluster.folder(former) / 'hang').unlink()
         self.await_verdict(cluster, former, 'No problems')
         cluster.settle()
+
+    def test_a_pause_within_the_election_timeout_keeps_the_lead_and_holds_requests_back(self):
+        cluster = self.serving(1, **{'election-timeout': '6s'})
+        member = cluster.members[0]
+        container = cluster.containers[member].child
+        container.send_signal(signal.SIGSTOP)
+        began, commit = time.monotonic(), member.status()['commit']
+        self.await_verdict(cluster, member, 'Java container')
+        self.assertGreater(time.monotonic() - began, 5.5)
+        self.assertLess(member.status()['commit'] - commit, 64 << 10)
+        container.send_signal(signal.SIGCONT)
+        cluster.await_answers()
 
     def test_a_stopped_container_loses_the_lead(self):
         self.check_outage(lambda cluster, leader: cluster.containers[leader].child.send_signal(signal.SIGSTOP))
@@ -225,6 +327,9 @@ class Mistakes(ContainerTest):
     def test_wrong_settings_are_refused(self):
         start = [NODE, '--id', 0, '--dir', self.scratch, '--members', '0=127.0.0.1:20000', '--services=aeron', '--print-config']
         self.assertRegex(run(start).stdout, r'time-unit += ms')
+        file = pathlib.Path(self.scratch, 'node.toml')
+        file.write_text('[aeron]\napp-version = "1.0.0"\n')
+        self.assertIn("'app-version' belongs under [container]", run([*start, '--config', file]).stderr)
         for words, reason in ((('--services', 'kv'), 'runs alone'), (('--sequencer.enabled', 'true'), 'runs alone'),
                               (('--container.app-version', '1.256.0'), 'three numbers'),
                               (('--container.archive-stream', 105), 'has another use')):

@@ -212,16 +212,17 @@ TEST_CASE("client sessions: the leader may sleep while a client does not read") 
     CHECK(at.sessions().next_due(at.now()) <= at.now() + milliseconds(1));
 }
 
-TEST_CASE("client sessions: only a backlog of the last second is a burst") {
+TEST_CASE("client sessions: a writer waits a second for a client that takes nothing") {
     SessionScene at;
+    constexpr std::int64_t kRate = 1'000'000;
     Egress unread(at.client(), "aeron:ipc", 1);
     unread.post(Bytes(Egress::kHeldMax / 2), {});
-    CHECK_FALSE(unread.is_in_burst(0, at.now()));
+    CHECK_FALSE(unread.deserves_wait(0, kRate, at.now()));
     at.freeze(milliseconds(900));
     unread.post(Bytes(1), {});
-    CHECK(unread.is_in_burst(0, at.now()));
+    CHECK(unread.deserves_wait(0, kRate, at.now()));
     at.freeze(milliseconds(100));
-    CHECK_FALSE(unread.is_in_burst(0, at.now()));
+    CHECK_FALSE(unread.deserves_wait(0, kRate, at.now()));
 }
 
 TEST_CASE("client sessions: a stock client's message may be as long as the log's") {
