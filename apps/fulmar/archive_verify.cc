@@ -147,8 +147,10 @@ void print(const Recording& recording, const Verdict& verdict, bool json) {
             {"pass", verdict.faults.empty()}});
         return;
     }
-    fmt::print("recording {}: {} frames from {} to {}{}\n", recording.id, verdict.frames,
-        recording.start_position, verdict.end, verdict.faults.empty() ? "" : ", NOT sound");
+    fmt::print("recording {}: {} frames from {} to {}{}{}\n", recording.id, verdict.frames,
+        recording.start_position, verdict.end,
+        verdict.frames > 0 && verdict.sidecars == 0 ? ", without checksums" : "",
+        verdict.faults.empty() ? "" : ", NOT sound");
     for (const std::string& fault : verdict.faults) {
         fmt::print("  {}\n", fault);
     }

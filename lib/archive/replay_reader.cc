@@ -34,7 +34,7 @@ ReplayReader::ReplayReader(const Subject& subject, StorageHub& storage)
       storage_(storage),
       sidecar_(storage, subject.recording_id, subject.shape.segment_length),
       read_position_(subject.position) {
-    FULMAR_ASSERT(subject.read_length > 0, "a piece has room for more than one block");
+    FULMAR_ASSERT(subject.read_length > 0, "each read makes progress");
     for (Piece& piece : pieces_) {
         piece.memory.resize(kHeadroom + static_cast<std::size_t>(subject_.read_length));
         piece.blocks_.reserve(kBlocksMax);
@@ -248,13 +248,16 @@ void ReplayReader::check(Piece& piece, std::size_t bytes) {
     const std::size_t wanted = piece.end - kHeadroom;
     piece.state_ = Piece::State::kPlanned;  // to be read again, unless all is well
     ++piece.attempts_;
-    if (bytes < wanted) {
-        if (piece.attempts_ == kReadAttempts) {
-            const auto lacking = static_cast<std::int64_t>(bytes);
-            fail_damaged(piece.from_ + lacking, read_position_, "the file ends before them");
-            failure_->damage->end = segment_base_ + subject_.shape.segment_length;
-        }
+    const bool is_short = bytes < wanted;
+    const auto fail_short = [this](std::int64_t from) {
+        fail_damaged(from, read_position_, "the file ends before them");
+        failure_->damage->end = segment_base_ + subject_.shape.segment_length;
+    };
+    if (is_short && piece.attempts_ < kReadAttempts) {
         return;
+    }
+    if (is_short && piece.blocks_.empty()) {
+        return fail_short(piece.from_);
     }
     std::int64_t position = piece.from_;
     std::size_t at = kHeadroom;
@@ -263,7 +266,9 @@ void ReplayReader::check(Piece& piece, std::size_t bytes) {
         for (; block != piece.blocks_.end(); ++block) {
             const auto covered = static_cast<std::size_t>(block->covered);
             const auto content = std::span<const std::byte>(piece.memory).subspan(at, covered);
-            if (is_sound(content, block->length, block->checksum, subject_.session_id) != sound_ones) {
+            const bool is_there = at + covered <= kHeadroom + bytes;
+            if ((is_there && is_sound(content, block->length, block->checksum, subject_.session_id)) !=
+                sound_ones) {
                 return;
             }
             position += block->length;
@@ -271,13 +276,17 @@ void ReplayReader::check(Piece& piece, std::size_t bytes) {
         }
     };
     pass_blocks(true);
-    if (block == piece.blocks_.end() || FULMAR_PLANTED(kReplayUnchecked)) {
+    if (block == piece.blocks_.end() || (FULMAR_PLANTED(kReplayUnchecked) && !is_short)) {
         piece.state_ = Piece::State::kReady;
     } else if (piece.attempts_ == kReadAttempts) {
         const std::int64_t damage_begin = position;
         const std::size_t sound_end = at;
         pass_blocks(false);  // One bad sector may hold dozens of blocks.
-        fail_damaged(damage_begin, position, "its checksum does not match");
+        if (is_short && block == piece.blocks_.end()) {
+            fail_short(damage_begin);
+        } else {
+            fail_damaged(damage_begin, position, "its checksum does not match");
+        }
         if (sound_end > piece.begin) {
             // What was wanted before it is sound, and goes out first.
             failure_behind_ = std::exchange(failure_, std::nullopt);

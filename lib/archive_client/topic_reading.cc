@@ -23,6 +23,11 @@ constexpr std::int64_t kUndecidedWaitMs = 3000;
 /// A writer whose stream has broken off is expected back for so long.
 constexpr std::int64_t kReturnWaitMs = 600'000;
 
+/// Returns the time before which a run has no message. Its start alone may be from a clock that was ahead.
+std::int64_t start_ms(const RunFacts& run, std::int64_t now_ms) {
+    return std::min({run.began_ms, run.latest_ms, now_ms < 0 ? INT64_MAX : now_ms});
+}
+
 const char* why_missing(GapCause cause) {
     switch (cause) {
         case GapCause::kPurged: return "retention or a purge has deleted them: read sooner, or keep more";
@@ -203,7 +208,7 @@ void TopicReading::finish(Tracks::iterator entry, const RunFacts& run) {
             .text = link_.about(
                 "messages of plain publishers may be missing, because the archive did not record for a while before " +
                 base::utc_text(std::clamp<std::int64_t>(run.began_ms, 0, INT64_MAX / 1'000'000) * 1'000'000) +
-                ": a writer by name waits for it")});
+                ": publish with a topic's writer, which loses nothing")});
     } else if (run.state != RunState::kWhole && config::is_raw_channel(link_.topic().summary.channel)) {
         tell({GapCause::kNotRecorded, run.session_id, track.position, 0,
             link_.about(
@@ -252,6 +257,7 @@ bool TopicReading::review(Tracks::iterator entry, const RunFacts& run, Instant n
 /// reader that does not merge takes each ended run first.
 bool TopicReading::must_wait(const RunFacts& run) const {
     const std::int64_t now_ms = link_.topic().now_ms;
+    const std::int64_t began_ms = start_ms(run, now_ms);
     const auto comes_first = [&](const auto& entry) {
         const RunFacts* other = entry.second.is_started ? facts_of(entry.first) : nullptr;
         if (other == nullptr) {
@@ -259,7 +265,7 @@ bool TopicReading::must_wait(const RunFacts& run) const {
         }
         const bool is_unread = entry.second.read_to < other->taken;
         if (other->is_open()) {
-            return is_unread && other->latest_ms <= run.began_ms;
+            return is_unread && other->latest_ms <= began_ms;
         }
         if (other->is_same_stream(run)) {
             return true;
@@ -271,10 +277,9 @@ bool TopicReading::must_wait(const RunFacts& run) const {
             return other->state != RunState::kUndecided ||
                    now_ms - kUndecidedWaitMs < std::min(run.began_ms, run.latest_ms);
         }
-        return !merges() || other->latest_ms <= run.began_ms;
+        return !merges() || other->latest_ms <= began_ms;
     };
-    return std::min({run.began_ms, run.latest_ms, now_ms}) > earliest_ms_ ||
-           std::ranges::any_of(tracks_, comes_first);
+    return began_ms > earliest_ms_ || std::ranges::any_of(tracks_, comes_first);
 }
 
 bool TopicReading::merges() const {
@@ -298,9 +303,7 @@ void TopicReading::merge(Instant now) {
     }
     // A run that the answer does not have may be of any time.
     const bool lacks_next = next == nullptr && next_number < link_.topic().run_count;
-    const std::int64_t unstarted_ms = lacks_next  ? INT64_MIN
-                                      : may_start ? std::min({next->began_ms, next->latest_ms, now_ms})
-                                                  : now_ms;
+    const std::int64_t unstarted_ms = lacks_next ? INT64_MIN : may_start ? start_ms(*next, now_ms) : now_ms;
     const Duration age = now - link_.answered_at();
     for (auto& [number, track] : tracks_) {
         const RunFacts* run = track.is_started ? facts_of(number) : nullptr;

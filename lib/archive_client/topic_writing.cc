@@ -105,9 +105,11 @@ Status TopicWriting::begin_resend(const archive::Resend& wanted) {
 }
 
 void TopicWriting::resend() {
+    // The driver refuses the stream's ids while an earlier attempt lingers. The next answer begins another.
     if (const Status looked = resending_.look(); !looked) {
-        return link_.end({looked.error().code,
-            "it cannot send again what the archive has lost: " + looked.error().message});
+        link_.tell(
+            "it cannot send again what the archive has lost, and keeps trying: " + looked.error().message);
+        (void)begin_resend({});
     }
     while (resending_ != nullptr && resending_->position() < resend_.until && resend_next()) {
     }
@@ -163,10 +165,16 @@ void TopicWriting::on_answer() {
     next_run_ = std::max(next_run_, topic.next_run);
     witness_ = next_run_ == topic.next_run ? topic.witness : 0;
     for (const auto& [number, run] : topic.runs) {
-        witness_ = number >= next_run_ ? run.witness() : witness_;
+        const bool is_new = number >= next_run_;
+        witness_ = is_new ? run.witness() : witness_;
         next_run_ = std::max(next_run_, number + 1);
         if (run.session_id == publication_->session_id() &&
             run.initial_term_id == publication_->initial_term_id()) {
+            if (is_new && run.entry < std::min(run.join, durable_)) {
+                loss_ = Error{ErrorCode::kGeneric,
+                    link_.about("the archive lacks messages from the position " + std::to_string(run.entry) +
+                                " on that were durable, as after a restore: send them again")};
+            }
             follow(run);
             open_run_ = run.is_open() ? std::optional(number) : std::nullopt;
         }

@@ -58,7 +58,7 @@ void Recordings::return_image(const Active& ended) {
         std::erase(subscriber.let_pass, image);
         arrivals_.push_back({&subscriber, image});
     };
-    // Only a recording that yields is stopped without its subscriber.
+    // Only a recording that yields or is renewed is stopped without its subscriber.
     if (ended.is_stopping && !ended.subscriber->is_stopping) {
         look_again(*ended.subscriber, ended.image);
     }

@@ -86,6 +86,12 @@ void Requests::handle(ControlSession& session, Asker asker, const sbe::Decoder<T
         return context_.sessions.error(asker, ArchiveErrorCode::kUnauthorisedAction,
             "it records a raw channel, and a writer would send to that feed's address: write to another topic");
     }
+    if (purpose == TopicPurpose::kWrite) {
+        if (const std::string why = session.rights().why_no_writer(context_.options.topic_writer_role);
+            !why.empty()) {
+            return context_.deny(asker, why);
+        }
+    }
     std::optional<std::int32_t> writer_id = request.get<"writerId">();
     if (purpose == TopicPurpose::kWrite && request.get<"topicId">() == 0) {
         writer_id = topic.reserve(session.id(), writer_id ? topics_.draw_writer_id() : 0);

@@ -68,11 +68,11 @@ void Topic::configure(const TopicSettings* settings) {
         stream = {settings_->channel, settings_->stream_id.value_or(note_.own_stream_id),
             settings_->is_remote ? SourceLocation::kRemote : SourceLocation::kLocal};
     }
-    if (!std::exchange(was_configured_, true) && stream && !note_.runs.empty()) {
+    if (!std::exchange(was_configured_, true) && stream && (!note_.runs.empty() || note_.run_count == 0)) {
         look_for_lost_runs(*stream);
     }
-    may_have_missed_ = may_have_missed_ || (!is_recording() && (!settings_ || settings_->is_remote));
     want(std::move(stream));
+    may_have_missed_ = may_have_missed_ || (!is_recording() && (!settings_ || settings_->is_remote));
     ++version_;
     poll_at({});
 }
@@ -93,7 +93,12 @@ void Topic::look_for_lost_runs(const StreamNote& stream) {
             first_lost = other.id;
         }
     }
-    if (first_lost >= 0 && last >= 0) {
+    if (first_lost >= 0 && note_.runs.empty()) {
+        context_.report(ErrorCode::kGeneric, "topic " + name_ + " begins empty, although recordings from " +
+                                                 std::to_string(first_lost) + " on have its stream: if " +
+                                                 kTopicsFileName +
+                                                 " was lost, stop the archive and restore that file");
+    } else if (first_lost >= 0 && last >= 0) {
         shown_ = note_.run_count += catalog.next_recording_id() - last;
         parts_.file.save();
         context_.report(ErrorCode::kGeneric,
@@ -127,7 +132,8 @@ std::string Topic::why_kept() const {
 std::int64_t Topic::earlier_run(const Recording& recording, std::int64_t image_id) const {
     for (auto each = note_.runs.rbegin(); each != note_.runs.rend(); ++each) {
         const auto& [number, run] = *each;
-        if (run.session_id != recording.session_id || run.initial_term_id != recording.initial_term_id) {
+        if (run.state == RunState::kOutage || run.session_id != recording.session_id ||
+            run.initial_term_id != recording.initial_term_id) {
             continue;
         }
         if (is_named(recording)) {
@@ -309,7 +315,7 @@ void Topic::decide_ends() {
         const auto run = note_.runs.find(entry.first);
         // A writer waits for the archive, and then fills its hole.
         const bool is_resent = run != note_.runs.end() && run->second.is_of_writer(id()) &&
-                               (now - deaf_at_ < kContinuationWaitBeforeOthers || !beginning_.empty() ||
+                               (now - deaf_at_ < kContinuationWait || !beginning_.empty() ||
                                    resends_.of(run->second.initial_term_id).stream_id != 0);
         const bool is_over =
             !settings_ ||
@@ -404,8 +410,9 @@ TopicSummary Topic::short_summary() const {
 
 TopicSummary Topic::summary() {
     TopicSummary summary = short_summary();
+    summary.gaps = resends_.overdue();
     for (auto& [number, run] : note_.runs) {
-        if (run.is_open()) {
+        if (run.is_open() || context_.last_damage.contains(run.recording_id)) {
             refresh(run, parts_);
         }
         summary.gaps += run.state == RunState::kOutage && summary.oldest_ms >= 0 ? 1 : 0;
@@ -414,7 +421,7 @@ TopicSummary Topic::summary() {
         }
         summary.bytes += run.bytes();
         summary.gaps += (run.join > run.entry && run.start == run.join ? 1 : 0) +
-                        (run.state == RunState::kBrokenOff ? 1 : 0);
+                        (run.state == RunState::kBrokenOff ? 1 : 0) + (run.damage_to > run.start ? 1 : 0);
         if (run.end > run.start) {
             const std::int64_t first_ms = run.at_most_its_end(std::max(run.first_ms, run.began_ms), context_);
             summary.oldest_ms = summary.oldest_ms < 0 ? first_ms : std::min(summary.oldest_ms, first_ms);

@@ -9,6 +9,7 @@ namespace {
 
 /// A remote driver cannot tell of a writer's end while the stream waits with a full window.
 constexpr Duration kRemoteHoleWait = seconds(600);
+constexpr Duration kHoleOverdue = seconds(5);
 
 }  // namespace
 
@@ -40,7 +41,7 @@ bool TopicResends::holds(
             return true;
         }
         holes_[recording.initial_term_id] = {{stream_id, recording.start_position}, recording.id, -1,
-            *started, is_remote ? context_.now + kRemoteHoleWait : Instant::never()};
+            *started, is_remote ? context_.now + kRemoteHoleWait : Instant::never(), context_.now};
         ++version_;
     }
     return is_awaited || is_run_open || holes_.contains(recording.initial_term_id);
@@ -73,6 +74,11 @@ bool TopicResends::on_end(std::int64_t recording_id) {
 void TopicResends::close(Holes::iterator hole) {
     holes_.erase(hole);
     ++version_;
+}
+
+std::int64_t TopicResends::overdue() const {
+    return std::ranges::count_if(
+        holes_, [this](const auto& each) { return context_.now - each.second.since >= kHoleOverdue; });
 }
 
 Resend TopicResends::of(std::int32_t writer_id) const {

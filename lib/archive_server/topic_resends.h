@@ -27,6 +27,8 @@ class TopicResends {
     bool on_end(std::int64_t recording_id);
 
     [[nodiscard]] Resend of(std::int32_t writer_id) const;
+    /// Returns how many holes their writers have left open for seconds.
+    [[nodiscard]] std::int64_t overdue() const;
     /// It grows whenever a writer is asked for something.
     [[nodiscard]] std::int64_t version() const { return version_; }
 
@@ -37,6 +39,7 @@ class TopicResends {
         std::int64_t filling_id = -1;
         std::int64_t subscription_id = -1;
         Instant given_up_at;
+        Instant since;
     };
     using Holes = std::map<std::int32_t, Hole>;  // by the writer's id
 

@@ -67,7 +67,7 @@ std::string nearest_of(std::string_view name, const std::vector<std::string>& kn
 }
 
 /// Returns a hint if the name is in a table such as [topic.x], where a setting has the tables [topics.x].
-std::string right_tables(const SettingTable& table, std::string_view name) {
+std::string plural_hint(const SettingTable& table, std::string_view name) {
     const std::size_t dot = name.find('.');
     for (const SettingRow& row : table.rows()) {
         const std::array right{row.names.name};
@@ -147,8 +147,7 @@ Status SettingsLoader::apply_name(
         second_dot != std::string_view::npos && table_.find(name.substr(0, second_dot)) != nullptr;
     const std::size_t dot = is_inside ? second_dot : first_dot;
     const SettingRow* map = dot == std::string_view::npos ? nullptr : table_.find(name.substr(0, dot));
-    if (const std::string right =
-            layer == SettingLayer::kFile && !is_inside ? right_tables(table_, name) : "";
+    if (const std::string right = layer == SettingLayer::kFile && !is_inside ? plural_hint(table_, name) : "";
         !right.empty()) {
         return refuse(where + ": " + quoted(name) + " is not a setting" + right);
     }
@@ -230,7 +229,7 @@ void SettingsLoader::note_empty(const TomlKey& key, const std::string& where) {
     } else if (is_table) {
         empty_tables_.emplace(key.name, where);
     } else if (row == nullptr && !is_aeron_name(key.name + ".")) {
-        const std::string right = right_tables(table_, key.name);
+        const std::string right = plural_hint(table_, key.name);
         warnings_.push_back(where + ": " + quoted(key.name) + " is not a setting" +
                             (right.empty() ? nearest_of(key.name, own_names(false)) : right));
     } else if (row != nullptr && key.kind == TomlKey::Kind::kEmptyList && !row->show().empty()) {

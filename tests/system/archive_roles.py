@@ -65,7 +65,7 @@ class ArchiveRoles(ArchiveTest):
         self.assertEqual(self.on(reader, 'archive', 'replay', *topic).stdout, f'{gateway}\narchive.reader.test\n')
         self.assert_refused(self.on(reader, 'archive', 'replay', '0', '--archive', archive.channel, '--stream', '8'), 1, why)
         self.assertNotIn('warning', archive.stderr)
-        self.assertEqual(self.on(reader, 'pub', *topic, '--message', 'named', '--timeout', '1').returncode, 1)
+        self.assert_refused(self.on(reader, 'pub', *topic, '--message', 'named'), 1, why)
 
     def test_a_timeout_says_why_the_link_was_refused(self):
         archive = self.sealed_archive('archive.reader.test')

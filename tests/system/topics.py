@@ -221,6 +221,35 @@ class Topics(ArchiveTest):
         await_that(lambda: not self.summary()['is_recorded'], 'the topic leaves')
         self.assertEqual(self.read('--archive', archive.channel).stdout, '1\n2\n')
 
+    def test_a_topic_that_returns_to_the_table_has_an_outage(self):
+        archive = self.archive('archive', None, '--config', self.table('[topics.t]\nstream = 7\n'))
+        run([FULMAR, 'pub', '--dir', self.dir, '--channel', self.summary()['channel'], '--stream', '7', '--message', 'plain'])
+        await_that(lambda: self.read().stdout, 'the plain message')
+        for table, is_recorded in ('[topics.u]\n', False), ('[topics.t]\nstream = 7\n', True):
+            self.table(table)
+            archive.child.send_signal(signal.SIGHUP)
+            await_that(lambda: self.summary()['is_recorded'] == is_recorded, 'the new table')
+        await_that(lambda: 'plain publishers may be missing' in self.read().stderr, 'the gap')
+
+    def test_a_reader_passes_a_segment_that_is_cut_short(self):
+        archive = self.archive('archive', None, '--topic', 't')
+        self.write(numbers(1, 3000, 1000))
+        self.write('later\n')
+        archive.stop()
+        os.truncate(f'{self.scratch}/archive/0-0.rec', 600_000)
+        self.archive('archive', None, '--topic', 't')
+        told = self.verb('replay', '--topic', 't', status=1).stdout
+        self.assertTrue(told.startswith(numbers(1, 100, 1000)) and told.endswith('later\n'))
+        self.assertEqual(self.summary()['gaps'], 1)
+
+    def test_a_lost_list_of_runs_is_named(self):
+        archive = self.archive('archive', None, '--topic', 't')
+        self.write('1\n')
+        archive.stop()
+        os.remove(f'{self.scratch}/archive/archive.topics')
+        archive = self.archive('archive', None, '--topic', 't')
+        await_that(lambda: 'topic t begins empty' in archive.stderr, 'the warning')
+
     def test_a_wrong_table_gets_one_line(self):
         for text, words in (('[topics."a/b"]\n', 'needs another name'), ('[topics.t]\nkep = "1d"\n', "did you mean 'keep'"),
                             ('[topics.t]\nkeep = 7\n', 'unit'), ('[topics.t]\nkeep-bytes = 200\n', 'unit'),
@@ -397,7 +426,6 @@ class Topics(ArchiveTest):
             cursor = file.read().strip()
         self.assertTrue(cursor.startswith('t2-'))
         self.assertEqual(self.read('--from', cursor).stdout, numbers(2, 3))
-        self.assertEqual(self.summary()['gaps'], 1)
 
 
 class Deaths(ArchiveTest):

@@ -133,6 +133,24 @@ TEST_CASE("topic: a cursor of a history that a restore has replaced is refused")
     CHECK(told[0].find("restored") != std::string::npos);
 }
 
+TEST_CASE("topic: a restore under an idle writer shows as a gap, and fails a later flush") {
+    TopicRig rig;
+    const auto writer = rig.open_writer();
+    rig.send(*writer, "saved");
+    rig.flush(*writer);
+    rig.stop();
+    const TopicRig::Files copy = rig.back_up();
+    rig.start();
+    rig.send(*writer, "lost");
+    rig.flush(*writer);
+    rig.stop();
+    rig.restore(copy);
+    rig.start();
+    rig.run(seconds(6));
+    CHECK(rig.count(counter_type::kTopicGaps) > 0);
+    CHECK(rig.run_until([&] { return !writer->poll_flush() || writer->error(); }));
+}
+
 TEST_CASE("topic: a writer sends again what only a subscriber has got") {
     for (const Lines& more : {Lines{}, Lines{"short"}}) {
         TopicRig rig;
@@ -207,6 +225,42 @@ TEST_CASE("topic: keep deletes what was stored while the clock was a year ahead"
     rig.run(seconds(6));
     rig.write("right");
     CHECK(rig.read() == Lines{"right"});
+}
+
+TEST_CASE("topic: two writers are read whole after the clock was ahead") {
+    TopicRig rig;
+    rig.clock().set_wall(seconds(3600));
+    const auto steady = rig.open_writer();
+    const auto send_for_a_while = [&](const std::string& text) {
+        rig.send(*steady, text);
+        rig.flush(*steady);
+        rig.run_until([&] { return !steady->poll_flush(); }, seconds(2));
+    };
+    send_for_a_while("before");
+    rig.write("guest");
+    send_for_a_while("between");
+    send_for_a_while("still ahead");
+    rig.clock().set_wall(seconds(-3600));
+    send_for_a_while("stepping");
+    send_for_a_while("after");
+    Lines told = rig.read();
+    CHECK(std::erase(told, "guest") == 1);
+    CHECK(told == Lines{"before", "between", "still ahead", "stepping", "after"});
+}
+
+TEST_CASE("topic: a publisher whose ids are 0 does not hide an outage") {
+    TopicRig rig;
+    const auto publish = [&](const std::string& ids, const std::string& text) {
+        const auto plain = rig.client->add_exclusive_publication(TopicRig::kChannel + ids, kStream).value();
+        rig.send(*plain, text);
+    };
+    publish("", "first");
+    rig.run(seconds(1));
+    rig.stop();
+    rig.start();
+    publish("|session-id=0|init-term-id=0|term-id=0|term-offset=0", "second");
+    rig.run(seconds(1));
+    CHECK(rig.read() == Lines{"first", "OUTAGE", "second"});
 }
 
 TEST_CASE("topic: a restart leaves the time of the newest message as it was") {
