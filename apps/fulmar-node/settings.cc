@@ -290,7 +290,7 @@ void add_behaviour(SettingTable& table, NodeOptions& o) {
         "Longest packet of the log; must be the same on all members and can never change");
     table.add({"segment-length"}, m.segment_length, kBuffer, "Length of the log's segment files");
     table.add({"snapshot-interval"}, m.snapshot_interval, LogAmount(),
-        "Take a snapshot after this much log, and remove the log before the last two snapshots; 0: only "
+        "Take a snapshot after this much log, and remove the log before the older of the last two; 0: only "
         "on an operator's command");
     table
         .add({"cpu"}, o.cpu, Text{},
@@ -510,10 +510,12 @@ Status check_container(const config::SettingsLoader& loader, const NodeOptions& 
 
 /// The driver gives a silent container up, which ends the member. It must wait longer than an election does.
 void spare_container(NodeOptions& options) {
+    static constexpr std::array kKeys{"client-liveness", "client.liveness", "unblock"};
     const Duration liveness = options.member.election_timeout * 2;
     std::vector<std::string>& settings = options.driver.settings;
     const bool is_given = std::ranges::any_of(settings, [](const std::string& each) {
-        return each.find("liveness") != std::string::npos || each.find("unblock") != std::string::npos;
+        return std::ranges::any_of(
+            kKeys, [&each](const char* key) { return each.find(key) != std::string::npos; });
     });
     if (options.has_container && !is_given && liveness > agent::DriverOptions{}.client_liveness_timeout) {
         settings.push_back("client-liveness-timeout=" + std::to_string(liveness.ns) + "ns");

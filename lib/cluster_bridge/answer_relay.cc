@@ -35,7 +35,8 @@ Result<bool> AnswerRelay::open() {
     return is_open && stream_ != nullptr;
 }
 
-int AnswerRelay::poll(Instant now) {
+int AnswerRelay::poll(Instant now, bool is_early) {
+    is_early_ = is_early;
     now_ = now;
     holds_since_ = is_holding() ? holds_since_ : now;
     const int fragments = inlet_.poll();

@@ -22,7 +22,8 @@ class AnswerRelay {
 
     /// Returns false until the stream is there.
     [[nodiscard]] Result<bool> open();
-    int poll(Instant now);
+    /// is_early: the member is about to serve, so answers stay in the stream.
+    int poll(Instant now, bool is_early);
 
     /// The last poll() has taken all that was there before it.
     [[nodiscard]] bool is_read() const { return inlet_.is_read(); }
@@ -37,7 +38,8 @@ class AnswerRelay {
     const Options& options_;
     const cluster::LayerPorts& member_;
     Instant now_;
-    Inlet inlet_{[this](Bytes answer) { return take(answer); }};
+    bool is_early_ = false;
+    Inlet inlet_{[this](Bytes answer) { return !is_early_ && take(answer); }};
     std::int64_t request_ = -1;
     std::unique_ptr<Publication> stream_;
     cluster::SessionId awaited_ = 0;

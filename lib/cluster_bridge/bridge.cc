@@ -3,6 +3,7 @@
 #include <stdexcept>
 
 #include "base/plant.h"
+#include "base/semantic_version.h"
 #include "cluster/service_names.h"
 #include "cluster_bridge/answer_relay.h"
 #include "cluster_bridge/container_watch.h"
@@ -12,6 +13,7 @@
 #include "cluster_bridge/snapshot_archive.h"
 #include "cluster_member/client_sessions.h"
 #include "cluster_member/external_service.h"
+#include "cluster_member/health/health_watch.h"
 #include "cluster_member/snapshot_keeper.h"
 #include "fulmar/sbe/dispatch.h"
 
@@ -27,10 +29,6 @@ constexpr Duration kHangsAfter = seconds(5);
 constexpr Duration kLongStepHangsAfter = seconds(30);
 constexpr const char* kOtherService =
     "this directory has the state of another service than aeron: start the member with that service, or give it an empty `dir`";
-
-std::int32_t major_of(std::int32_t version) {
-    return version >> 16;
-}
 
 std::string name_of(cluster::TimeUnit unit) {
     return std::string("\"").append(cluster::kTimeUnitNames.at(static_cast<std::size_t>(unit))).append("\"");
@@ -56,6 +54,11 @@ class Bridge final : public cluster::ExternalService {
         health.container = container_.state();
         health.container_errors = container_.errors();
         health.awaited_session = answers_.awaited_session(now_);
+        health.is_snapshot_empty = is_snapshot_empty_ && !options_.accepts_empty_snapshots;
+        health.layer_state = container_.errors() > 0 ? 1 : 0;
+    }
+    [[nodiscard]] bool doubts_others() const override {
+        return std::ranges::any_of(member_.health.health().peers, &cluster::PeerHealth::layer_state);
     }
 
     void on_message(const ClusterMessage& /*message*/, ClusterServiceContext& /*context*/) override {}
@@ -93,6 +96,7 @@ class Bridge final : public cluster::ExternalService {
         owed_.cancel(timer.get<"correlationId">());
     }
     void on(const sbe::Decoder<CloseSession>& close, Bytes rest);
+    [[nodiscard]] std::string judge_snapshot(bool has_thrown);
     [[nodiscard]] Status watch_container();
     void check(const Status& status) { status_ = status_ ? status : status_; }
 
@@ -137,13 +141,16 @@ class Bridge final : public cluster::ExternalService {
     bool is_own_log_ = false;  // A snapshot or the log's first session has shown that.
     std::int32_t leaders_mark_ = 0;
     bool has_refused_ = false;
+    std::int64_t offered_term_end_ =
+        0;                     // of this leader's first event, until the container has accepted that
     raft::Term led_term_ = 0;  // 0 while the container follows
     std::int64_t next_ack_ = 1;
     std::int64_t handled_ = 0;  // All that the container has sent up to this position was read.
     Instant awaited_since_;
     cluster::SessionId closed_last_ = 0;
     std::size_t blocks_stored_ = 0;
-    bool may_be_empty_ = false;  // The present snapshot counts without any state.
+    bool is_commanded_ = false;
+    bool is_snapshot_empty_ = false;  // the last one that was loaded or has counted
     std::string snapshot_failure_;
 };
 
@@ -164,6 +171,7 @@ Status Bridge::advance() {
         if (member_.state.position() > 0 && frames_.length() == 0) {
             return fail(ErrorCode::kGeneric, kOtherService);
         }
+        is_snapshot_empty_ = frames_.length() > 0 && !frames_.has_state();
         FULMAR_TRY(are_open, open_streams());
         stage_ = are_open ? Stage::kStarting : stage_;
     } else if (stage_ == Stage::kStarting) {
@@ -214,12 +222,13 @@ Status Bridge::watch_container() {
     Status watched = container_.poll(*orders_,
         awaits_container() && stage_ != Stage::kOpening ? std::optional(patience) : std::nullopt, now_);
     // By default, a container ends at a term whose first number is not its own.
-    if (!watched && major_of(copy_.term_version()) != major_of(options_.app_version)) {
+    const bool is_other = major_of(copy_.term_version()) != major_of(options_.app_version);
+    if (!watched && (is_other || offered_term_end_ > 0)) {
         return fail(ErrorCode::kGeneric,
-            "the Java container has ended in a term that ran under appVersion " +
-                std::to_string(major_of(copy_.term_version())) +
-                ".x: give it an appVersionValidator that accepts that, or empty each member's `dir` if the "
-                "cluster is new");
+            "the Java container has ended in a term with appVersion " +
+                base::semantic_version_text(copy_.term_version()) +
+                (is_other ? ": see its output, and give it an appVersionValidator that accepts that"
+                          : ": see its output, and set container.app-version to its own appVersion"));
     }
     return watched;
 }
@@ -232,7 +241,7 @@ int Bridge::poll(Instant now) {
     awaited_since_ = awaits_container() ? awaited_since_ : now;
     const bool is_copying = stage_ == Stage::kCopying;
     const std::int64_t position = container_.position();
-    const int fragments = answers_.poll(now) + requests_.poll();
+    const int fragments = answers_.poll(now, offered_term_end_ > 0 && led_term_ != 0) + requests_.poll();
     if (fragments > 0) {
         awaited_since_ = now;
         container_.on_heard();
@@ -278,7 +287,7 @@ bool Bridge::may_copy(Bytes entry) {
     } else if (const auto close = sbe::Decoder<cluster::SessionCloseEvent>::decode(entry)) {
         closed_last_ = close->get<"clusterSessionId">();
         // A service may answer a client, and then close its session.
-        answers_.poll(now_);
+        answers_.poll(now_, false);
         return answers_.is_read() || close->get<"closeReason">() != cluster::CloseReason::kServiceAction;
     } else if (!is_own_log_ && sbe::Decoder<cluster::SessionOpenEvent>::decode(entry)) {
         check(adopt(leaders_mark_ - 1));
@@ -288,7 +297,8 @@ bool Bridge::may_copy(Bytes entry) {
 }
 
 /// The member applies a snapshot's event only when the container's part is here. Writing the file thus never
-/// waits for Java.
+/// waits for Java. A leader applies its term's event only when the container has accepted the version, so a
+/// term with a wrong one stays empty.
 bool Bridge::offer(Bytes entry, std::int64_t end) {
     const auto action = sbe::Decoder<cluster::ClusterActionRequest>::decode(entry);
     const bool is_snapshot = action && action->get<"action">() == cluster::ClusterAction::kSnapshot;
@@ -297,12 +307,17 @@ bool Bridge::offer(Bytes entry, std::int64_t end) {
         stage_ = Stage::kStoring;
         blocks_stored_ = 0;
         has_refused_ = false;
+    } else if (stage_ == Stage::kCopying && offered_term_end_ > 0) {
+        has_refused_ = answers_.is_read() && !container_.has_accepted(*orders_, end, now_);
+        offered_term_end_ = has_refused_ ? end : 0;
     } else if (stage_ == Stage::kCopying && may_copy(entry) && copy_.append(entry, end)) {
         owed_.on_entry(entry, end);
-        has_refused_ = is_snapshot;
+        if (led_term_ != 0 && sbe::Decoder<cluster::NewLeadershipTermEvent>::decode(entry)) {
+            offered_term_end_ = end;
+        }
+        has_refused_ = is_snapshot || offered_term_end_ > 0;
         if (is_snapshot) {
-            may_be_empty_ =
-                options_.accepts_empty_snapshots || record_after<cluster::SnapshotCommanded>(*action, entry);
+            is_commanded_ = record_after<cluster::SnapshotCommanded>(*action, entry).has_value();
             archive_.expect_recording(end);
             stage_ = Stage::kRecording;
         }
@@ -340,24 +355,15 @@ void Bridge::on(const sbe::Decoder<ServiceAck>& ack, Bytes /*rest*/) {
     handled_ = position;
     owed_.on_handled_all();
     if (stage_ == Stage::kJoining) {
-        container_.on_joined(copy_.stream());
+        container_.on_joined(*orders_, copy_.stream(), now_);
         if (led_term_ != 0) {
             owed_.lead(led_term_);
         }
         stage_ = Stage::kCopying;
         return;
     }
-    snapshot_failure_ = archive_.end_recording();
-    const bool has_thrown = ack.get<"relevantId">() < 0;
-    if (has_thrown) {
-        container_.on_snapshot_failed();
-    }
-    if (snapshot_failure_.empty() && has_thrown) {
-        snapshot_failure_ = "onTakeSnapshot of the Java service has failed: see the container's output";
-    } else if (snapshot_failure_.empty() && !frames_.has_state() && !may_be_empty_) {
-        snapshot_failure_ =
-            "onTakeSnapshot wrote nothing: write the state there, or set container.empty-snapshots if there is none";
-    }
+    snapshot_failure_ = judge_snapshot(ack.get<"relevantId">() < 0);
+    is_snapshot_empty_ = snapshot_failure_.empty() ? !frames_.has_state() : is_snapshot_empty_;
     stage_ = Stage::kRecorded;
 }
 
@@ -391,6 +397,30 @@ void Bridge::on(const sbe::Decoder<CloseSession>& close, Bytes /*rest*/) {
 
 // ---- the member's snapshots
 
+/// Returns why the container's part must not be stored, or an empty text.
+std::string Bridge::judge_snapshot(bool has_thrown) {
+    container_.search(*orders_, now_);
+    if (has_thrown) {
+        container_.on_snapshot_failed();
+    }
+    if (std::string failure = archive_.end_recording(); !failure.empty()) {
+        return failure;
+    }
+    if (has_thrown) {
+        return "onTakeSnapshot of the Java service has failed: see the container's output";
+    }
+    if (!frames_.has_state() && !is_commanded_ && !options_.accepts_empty_snapshots) {
+        return "onTakeSnapshot wrote nothing: write the state there, or set container.empty-snapshots if there is none";
+    }
+    const auto is_sound = [](const cluster::PeerHealth& peer) {
+        return peer.standing == cluster::Standing::kVoter && peer.layer_state == 0;
+    };
+    if (container_.errors() > 0 && std::ranges::any_of(member_.health.health().peers, is_sound)) {
+        return "the Java container has caught an exception, so the member fetches another member's snapshot";
+    }
+    return {};
+}
+
 bool Bridge::take_snapshot(SnapshotWriter& writer, std::size_t bytes_wanted) {
     FULMAR_SIM_ASSERT(stage_ == Stage::kStoring, "a snapshot is written when the container's part is here");
     if (!snapshot_failure_.empty()) {
@@ -405,7 +435,7 @@ bool Bridge::take_snapshot(SnapshotWriter& writer, std::size_t bytes_wanted) {
                     .set<"mtu">(frames_.mtu());
             });
             const auto commanded = encoded<cluster::SnapshotCommanded>([](auto& /*to*/) {});
-            write_record(writer, head, may_be_empty_ ? Bytes(commanded) : Bytes());
+            write_record(writer, head, is_commanded_ ? Bytes(commanded) : Bytes());
         }
         write_record(writer, encoded<FramesRecord>([](auto& /*to*/) {}), frames_.blocks()[blocks_stored_++]);
         return false;

@@ -106,7 +106,10 @@ void ContainerWatch::on_started(const sbe::Decoder<ServiceAck>& ack) {
     }
 }
 
-void ContainerWatch::on_joined(const ExclusivePublication& log) {
+void ContainerWatch::on_joined(
+    const ExclusivePublication& orders, const ExclusivePublication& log, Instant now) {
+    search(orders, now);
+    threw_at_.reset();
     const std::vector<Reader> readers = readers_of(log, counters_);
     const auto own = std::ranges::find(readers, of_orders_.client_id, &Reader::client_id);
     of_log_ = own != readers.end() ? *own : Reader{};
@@ -132,8 +135,7 @@ Status ContainerWatch::poll(
                        (patience && waited_ >= std::max(*patience, least));
     state_ = hangs ? ContainerState::kHangs : ContainerState::kFine;
     if (now >= search_at_) {
-        search_at_ = now + kSearchInterval;
-        has_second_ = search(orders);
+        search(orders, now);
     }
     if (has_second_ && seen_heartbeat_ != last_heartbeat) {
         report(member_,
@@ -146,18 +148,28 @@ bool ContainerWatch::is_silent() const {
     return waited_ >= kContainerStandstill || silent_ >= kContainerHeartbeat * 2;
 }
 
-bool ContainerWatch::search(const ExclusivePublication& orders) {
-    bool has_second = false;
+/// The container's position passes an entry even if that has ended it.
+bool ContainerWatch::has_accepted(const ExclusivePublication& orders, std::int64_t end, Instant now) {
+    if (position() < end) {
+        return false;
+    }
+    search(orders, now);
+    return !threw_at_ || (now - *threw_at_ >= kContainerSilenceMax && !is_silent());
+}
+
+void ContainerWatch::search(const ExclusivePublication& orders, Instant now) {
+    search_at_ = now + kSearchInterval;
+    has_second_ = false;
     counters_.for_each([&](const auto& counter) {
         if (counter.type_id == layout::counter_type::kSubscriberPosition &&
             counter.reference_id == orders.registration_id() && counter.id != of_orders_.position_counter) {
-            has_second = true;
+            has_second_ = true;
         } else if (counter.type_id == kContainerErrorsCounter && counter.owner_id == of_orders_.client_id &&
                    std::exchange(seen_errors_, counter.value) < counter.value) {
+            threw_at_ = now;
             report(member_, "the Java container has caught an exception: see its output or its errorHandler");
         }
     });
-    return has_second;
 }
 
 }  // namespace fulmar::bridge

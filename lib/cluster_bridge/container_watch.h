@@ -38,7 +38,7 @@ class ContainerWatch {
     /// there.
     [[nodiscard]] Result<bool> await_start(const ExclusivePublication& orders);
     void on_started(const sbe::Decoder<ServiceAck>& ack);
-    void on_joined(const ExclusivePublication& log);
+    void on_joined(const ExclusivePublication& orders, const ExclusivePublication& log, Instant now);
     /// The container has sent something.
     void on_heard() { waited_ = {}; }
     /// The container will count the exception, which shows elsewhere.
@@ -55,14 +55,15 @@ class ContainerWatch {
     [[nodiscard]] cluster::ContainerState state() const { return state_; }
     /// The container may stand still, so further requests might never be answered.
     [[nodiscard]] bool is_silent() const;
+    /// The container has handled the term's event that ends at `end`, and has not ended over its version.
+    [[nodiscard]] bool has_accepted(const ExclusivePublication& orders, std::int64_t end, Instant now);
+    /// Counts the container's exceptions, and looks for a second container.
+    void search(const ExclusivePublication& orders, Instant now);
     [[nodiscard]] std::int64_t errors() const {
         return std::max<std::int64_t>(seen_errors_ - failed_snapshots_, 0);
     }
 
   private:
-    /// Reports the container's exceptions. Returns whether a second container is attached.
-    [[nodiscard]] bool search(const ExclusivePublication& orders);
-
     const cluster::LayerPorts& member_;
     const CountersReader counters_;
     cluster::ContainerState state_ = cluster::ContainerState::kAbsent;
@@ -80,6 +81,7 @@ class ContainerWatch {
     Duration waited_{};
     Instant looked_at_{};
     Instant search_at_{};
+    std::optional<Instant> threw_at_;  // since it has joined
 };
 
 }  // namespace fulmar::bridge

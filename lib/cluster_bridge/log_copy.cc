@@ -102,11 +102,29 @@ bool LogCopy::append(Bytes entry, std::int64_t end) {
         overwrite<M, "timestamp">(head_, in_unit(unit, time_ns));
     };
     if (sbe::dispatch<cluster::LogMessages>(entry, rewrite).fault != sbe::Fault::kNone) {
-        return cluster::pad_until(*stream_, end);
+        return !deferred_.empty() || cluster::pad_until(*stream_, end);
     }
-    const std::array<Bytes, 2> pieces{head_, entry.subspan(head_.size())};
-    if (!cluster::pad_until(
-            *stream_, end - cluster::length_in_log(std::ssize(entry), member_.options.log_mtu)) ||
+    const Bytes rest = entry.subspan(head_.size());
+    if (sbe::Decoder<NewLeadershipTermEvent>::decode(entry)) {
+        deferred_.clear();
+        if (major_of(term_version_) != major_of(options_.app_version)) {
+            deferred_ = head_;
+            deferred_.insert(deferred_.end(), rest.begin(), rest.end());
+            deferred_end_ = end;
+            return true;
+        }
+    } else if (!deferred_.empty() && !write(deferred_, {}, deferred_end_)) {
+        return false;
+    }
+    deferred_.clear();
+    return write(head_, rest, end);
+}
+
+bool LogCopy::write(Bytes head, Bytes rest, std::int64_t end) {
+    const std::array<Bytes, 2> pieces{head, rest};
+    const std::int64_t length =
+        cluster::length_in_log(std::ssize(head) + std::ssize(rest), member_.options.log_mtu);
+    if (!cluster::pad_until(*stream_, end - length) ||
         !client::offer_again([&] { return stream_->offer(pieces); }).is_ok()) {
         return false;
     }

@@ -31,6 +31,8 @@ class LogCopy {
     [[nodiscard]] std::int32_t term_version() const { return term_version_; }
 
   private:
+    [[nodiscard]] bool write(Bytes head, Bytes rest, std::int64_t end);
+
     const Options& options_;
     const cluster::LayerPorts& member_;
     client::Requested<ExclusivePublication> stream_;
@@ -38,6 +40,10 @@ class LogCopy {
     std::int32_t term_version_ = options_.app_version;
     Instant ask_at_{};
     std::vector<std::byte> head_;  // the part of an entry that is rewritten
+    /// The event of a term with another major version waits for the term's next entry. A term without one is
+    /// left out, because its version may have been a mistake that ends every container.
+    std::vector<std::byte> deferred_;
+    std::int64_t deferred_end_ = 0;
 };
 
 }  // namespace fulmar::bridge

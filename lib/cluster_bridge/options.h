@@ -22,6 +22,10 @@ struct Options {
     std::int64_t snapshot_max = std::int64_t{512} << 20;
 };
 
+[[nodiscard]] constexpr std::int32_t major_of(std::int32_t version) {
+    return version >> 16;
+}
+
 /// Returns whether members or containers use a stream of this id.
 [[nodiscard]] constexpr bool is_stream_taken(std::int32_t id) {
     return (id >= 100 && id <= 110) || (id >= 7100 && id < 7200);

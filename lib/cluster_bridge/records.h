@@ -11,36 +11,36 @@
 
 namespace fulmar::bridge {
 
-using RecordSchema = cluster::BridgeSchema;
+using cluster::BridgeSchema;
 
 /// timeUnit: a cluster::TimeUnit. mtu: of the stream on which the container wrote its part.
-struct HeadRecord : sbe::Message<RecordSchema, "Head", 1, sbe::Field<"timeUnit", 1, std::uint8_t>,
+struct HeadRecord : sbe::Message<BridgeSchema, "Head", 1, sbe::Field<"timeUnit", 1, std::uint8_t>,
                         sbe::Field<"mtu", 2, std::int32_t>> {};
 
 /// Whole frames of that stream follow.
-struct FramesRecord : sbe::Message<RecordSchema, "Frames", 2> {};
+struct FramesRecord : sbe::Message<BridgeSchema, "Frames", 2> {};
 
 /// nextTimer: the number of the next ScheduleTimer. loggedMessage: that of the last message in the log.
-struct NumbersRecord : sbe::Message<RecordSchema, "Numbers", 3, sbe::Field<"nextTimer", 1, std::int64_t>,
+struct NumbersRecord : sbe::Message<BridgeSchema, "Numbers", 3, sbe::Field<"nextTimer", 1, std::int64_t>,
                            sbe::Field<"loggedMessage", 2, std::int64_t>> {};
 
 /// A pending timer. The leader also appends one to each TimerEvent.  units: ns since 1970
 struct TimerRecord
-    : sbe::Message<RecordSchema, "Timer", 4, sbe::Field<"number", 1, std::int64_t>,
+    : sbe::Message<BridgeSchema, "Timer", 4, sbe::Field<"number", 1, std::int64_t>,
           sbe::Field<"correlationId", 2, std::int64_t>, sbe::Field<"deadline", 3, std::int64_t>> {};
 
 /// Precedes the part from `offset` on of a service's message that is not in the log yet.
-struct MessageRecord : sbe::Message<RecordSchema, "Message", 5, sbe::Field<"offset", 1, std::uint64_t>> {};
+struct MessageRecord : sbe::Message<BridgeSchema, "Message", 5, sbe::Field<"offset", 1, std::uint64_t>> {};
 
 /// A restore or the service has ended this session, and the log has not told the container.
-struct EndedRecord : sbe::Message<RecordSchema, "Ended", 6, sbe::Field<"clusterSessionId", 1, std::int64_t>> {
+struct EndedRecord : sbe::Message<BridgeSchema, "Ended", 6, sbe::Field<"clusterSessionId", 1, std::int64_t>> {
 };
 
 // cluster::SnapshotCommanded has the id 7. It also follows the HeadRecord of a snapshot that counts even if
 // the service has written nothing.
 
 /// It follows a NewLeadershipTermEvent. appVersion: the one under which the term runs.
-struct TermRecord : sbe::Message<RecordSchema, "Term", 8, sbe::Field<"appVersion", 1, std::int32_t>> {};
+struct TermRecord : sbe::Message<BridgeSchema, "Term", 8, sbe::Field<"appVersion", 1, std::int32_t>> {};
 
 /// Returns the record of type M that follows a message, if there is one.
 template <class M, class First>

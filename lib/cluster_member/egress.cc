@@ -66,8 +66,9 @@ bool Egress::deserves_wait(std::size_t length, std::int64_t rate, Instant now) {
     if (is_broken_ || is_clear() || waiting_bytes_ + length <= kHeldMax / 2) {
         return false;
     }
+    static constexpr std::int64_t kCountedMax = std::int64_t{1} << 42;  // More would overflow.
     const auto time_for = [rate](std::int64_t bytes) {
-        return microseconds(std::min<std::int64_t>(bytes, kHeldMax) * 1'000'000 / rate);
+        return microseconds(std::min(bytes, kCountedMax) * 1'000'000 / rate);
     };
     paced_until_ = earlier(paced_until_ + time_for(std::exchange(taken_bytes_, 0)), now);
     // A stream makes room in steps, of which none is longer than its longest message.

@@ -33,6 +33,8 @@ class ExternalService : public ClusterService {
     [[nodiscard]] virtual TermMark mark() const = 0;
     /// Clients' messages wait in their streams while this holds.
     [[nodiscard]] virtual bool is_behind() const = 0;
+    /// Another member's state may be wrong, so this one stores a snapshot even as the leader.
+    [[nodiscard]] virtual bool doubts_others() const = 0;
     /// Sets the facts about the container. Unless its state is kFine, the member does not campaign, and
     /// passes the lead on.
     virtual void describe(MemberHealth& health) const = 0;

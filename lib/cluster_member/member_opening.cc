@@ -2,9 +2,6 @@
 
 #include <string>
 
-#include "cluster/snapshot_schema.h"
-#include "fulmar/sbe/decoder.h"
-
 namespace fulmar::cluster {
 
 LogOptions log_options_of(const MemberOptions& options) {
@@ -22,7 +19,7 @@ LogOptions log_options_of(const MemberOptions& options) {
 
 MemberOpening::MemberOpening(archive::StorageHub& hub, const MemberOptions& options,
     const raft::DiskId& fresh_disk, std::int64_t epoch_ms)
-    : hub_(hub), search_(hub, options.on_error, judge_for(options)), id_(options.id) {
+    : hub_(hub), search_(hub, options.on_error, judge_.taker(options)), id_(options.id) {
     subject_.options = log_options_of(options);
     // Until the log names others, they are whom the configuration has, by whatever disk.
     for (const MemberAddress& member : options.members) {
@@ -31,20 +28,6 @@ MemberOpening::MemberOpening(archive::StorageHub& hub, const MemberOptions& opti
     subject_.fresh_disk = fresh_disk;
     subject_.epoch_ms = epoch_ms;
     subject_.member = options.id;
-}
-
-SnapshotInput::Taker MemberOpening::judge_for(const MemberOptions& options) {
-    if (!options.may_lack_state) {
-        return {};
-    }
-    return [this, judge = options.may_lack_state](std::span<const std::byte> record) {
-        if (sbe::Decoder<SnapshotBegin>::decode(record)) {
-            may_lack_state_ = false;
-        } else if (const auto own = sbe::Decoder<SnapshotServiceRecord>::decode(record)) {
-            may_lack_state_ = judge(record.subspan(own->encoded_length()), may_lack_state_);
-        }
-        return Status(Done{});
-    };
 }
 
 void MemberOpening::poll(Instant now) {
@@ -73,7 +56,7 @@ void MemberOpening::open_log() {
 
 void MemberOpening::conclude() {
     if (!log_->error()) {
-        passed_over_ = snapshot() && may_lack_state_ && log_->store().begin_position() == 0;
+        passed_over_ = snapshot() && judge_.may_lack_state() && log_->store().begin_position() == 0;
         return check_owner();
     }
     if (log_->lacks_begin() && !search_.set_aside().empty()) {
@@ -97,7 +80,7 @@ void MemberOpening::check_owner() {
 std::vector<std::string> MemberOpening::notes() const {
     std::vector<std::string> notes = search_.notes();
     notes.insert(notes.end(), log_->notes().begin(), log_->notes().end());
-    if (snapshot() && may_lack_state_) {
+    if (snapshot() && judge_.may_lack_state()) {
         notes.push_back("the service wrote nothing to " + snapshot_name(snapshot()->position) +
                         (passed_over_ ? ", so the whole log is replayed"
                                       : ", and the log before it is gone: any state from that log is lost") +

@@ -16,6 +16,7 @@
 #include "cluster/snapshot_search.h"
 #include "cluster_log/log_opening.h"
 #include "cluster_member/options.h"
+#include "cluster_member/state_judge.h"
 
 namespace fulmar::cluster {
 
@@ -48,15 +49,14 @@ class MemberOpening {
     void open_log();
     void conclude();
     void check_owner();
-    [[nodiscard]] SnapshotInput::Taker judge_for(const MemberOptions& options);
 
     archive::StorageHub& hub_;
+    StateJudge judge_;
     SnapshotSearch search_;
     raft::MemberId id_;
     LogOpening::Subject subject_;
     std::unique_ptr<LogOpening> log_;
     std::optional<Error> error_;
-    bool may_lack_state_ = false;
     bool passed_over_ = false;
 };
 

@@ -59,7 +59,7 @@ void Member::gather_health() {
     health_.set_removed(comparison_.settings().was_removed());
     MemberHealth& facts = health_.facts();
     membership_.founding.describe(facts);
-    facts.layer_state = layer_ ? layer_->state_for_peers() : std::uint8_t{0};
+    facts.layer_state = layer_ ? layer_->state_for_peers() : facts.layer_state;
     facts.silent_backups = requests_.backups().silent(health_.time().at(now_), now_);
     facts.has_inherited_backup = std::ranges::any_of(state_.backups(),
         [this](const BackupClaim& each) { return each.is_inherited_by(state_.history().branches.back()); });

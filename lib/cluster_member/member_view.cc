@@ -17,7 +17,7 @@ namespace {
 constexpr std::array kKnownOnlyToItself{health::Kind::kRingMissing, health::Kind::kMayFoundAlone,
     health::Kind::kSequencerDisabled, health::Kind::kSnapshotFailing, health::Kind::kMemberBehind,
     health::Kind::kAwaitsTakeover, health::Kind::kWaitsForRoom, health::Kind::kNoContainer,
-    health::Kind::kContainerThrew};
+    health::Kind::kContainerThrew, health::Kind::kSnapshotEmpty};
 
 /// Returns the other zone that has all silent voters, if no leader can be elected without them.
 std::string_view zone_that_holds_up(

@@ -47,7 +47,7 @@ int SnapshotFetch::poll(Instant now) {
 
 void SnapshotFetch::check() {
     if (check_ == nullptr) {
-        check_ = std::make_unique<SnapshotInput>(storage_, file_name());
+        check_ = std::make_unique<SnapshotInput>(storage_, file_name(), judge_.taker(options_));
     }
     check_->poll();
     if (!check_->is_done()) {

@@ -12,6 +12,7 @@
 #include "cluster_member/consensus_links.h"
 #include "cluster_member/file_fetch.h"
 #include "cluster_member/options.h"
+#include "cluster_member/state_judge.h"
 #include "fulmar/client.h"
 
 namespace fulmar::cluster {
@@ -30,6 +31,7 @@ class SnapshotFetch {
     [[nodiscard]] const SnapshotHead* whole() const {
         return check_ != nullptr && is_judged_ ? &check_->head() : nullptr;
     }
+    [[nodiscard]] bool may_lack_state() const { return judge_.may_lack_state(); }
     [[nodiscard]] const std::string& file_name() const { return file_.file_name(); }
     /// The file is the caller's.
     void take();
@@ -52,6 +54,7 @@ class SnapshotFetch {
 
     raft::MemberId from_ = raft::kNobody;
     int useless_ = 0;
+    StateJudge judge_;
     std::unique_ptr<SnapshotInput> check_;
     bool is_judged_ = false;
 };

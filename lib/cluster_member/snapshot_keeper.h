@@ -70,8 +70,8 @@ class SnapshotKeeper {
     /// writes the last one does not stop the log; it is taken later.
     [[nodiscard]] bool holds_state() const;
     [[nodiscard]] bool is_writing() const { return output_ != nullptr; }
-    /// The log has come to a SNAPSHOT action.
-    void on_action(std::int64_t position);
+    /// The log has come to a SNAPSHOT action. is_needed: the others' snapshots may be wrong.
+    void on_action(std::int64_t position, bool is_needed = false);
     /// Whether a leader should append such an action, for the log has grown by so much.
     [[nodiscard]] bool is_due() const {
         return options_.snapshot_interval > 0 &&
@@ -146,6 +146,7 @@ class SnapshotKeeper {
     /// Returns what this member says in JoinAt, or nothing if it does not lead or has no state yet.
     [[nodiscard]] std::optional<std::int64_t> join_position() const;
     [[nodiscard]] bool knows_claims() const;
+    [[nodiscard]] bool keeps_whole_log();
     void tidy(Instant now);
     [[nodiscard]] std::int64_t catchups_need_from(Instant now);
     void purge(std::int64_t position, Instant now);

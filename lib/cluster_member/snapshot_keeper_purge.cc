@@ -88,8 +88,15 @@ bool SnapshotKeeper::knows_claims() const {
            (join_at_ < 0 || state_.history().level >= Level::kHistory);
 }
 
+/// Users of Aeron expect that they can give up their newest snapshot, also if it is their first.
+bool SnapshotKeeper::keeps_whole_log() {
+    return options_.make_external &&
+           (shelf_.log_begin(counted()) <= passed_over_.value_or(-1) ||
+               (log_.begin_position() == 0 && shelf_.at_or_before(counted() - 1) < 0));
+}
+
 void SnapshotKeeper::tidy(Instant now) {
-    if (!knows_claims() || copy_.holds_files() || (passed_over_ && counted() <= *passed_over_)) {
+    if (!knows_claims() || copy_.holds_files() || keeps_whole_log()) {
         return;
     }
     const std::int64_t all_before = counted();

@@ -136,6 +136,8 @@ struct MemberHealth {
     std::int64_t container_errors = 0;
     /// The session for whose client the container's service has waited for some seconds, or 0.
     std::int64_t awaited_session = 0;
+    /// The container's service wrote nothing to the newest snapshot, and is not declared to have no state.
+    bool is_snapshot_empty = false;
     /// The other members whose addresses this one knows.
     std::vector<PeerHealth> peers;
     int voters = 0;
@@ -180,7 +182,8 @@ struct MemberHealth {
     bool is_stopped = false;  ///< This member leads, and has found a cause that stops the service.
     bool has_leaders_verdict =
         false;  ///< This member follows, and its cause is the one that its leader has told.
-    std::uint8_t layer_state = 0;  ///< See Layer::state_for_peers().
+    /// See Layer::state_for_peers(). With a container, it is 1 after an exception there.
+    std::uint8_t layer_state = 0;
     /// How much of the committed log it lacks, or 0 if the lag is only brief.  units: bytes
     std::int64_t behind = 0;
 
@@ -402,6 +405,9 @@ inline constexpr auto kHealthFacts = std::to_array<HealthFact>({
     {&MemberHealth::awaited_session, 7575, "Cluster awaited session", "fulmar_cluster_awaited_session",
         "The session whose slow client has held a Java service back for 5 s, or 0.",
         {.trouble = health::Kind::kServiceWaits, .add_figures = add_awaited_session}},
+    {&MemberHealth::is_snapshot_empty, 7576, "Cluster snapshot empty", "fulmar_cluster_snapshot_empty",
+        "1 if a Java service wrote nothing to its member's newest snapshot.",
+        {.trouble = health::Kind::kSnapshotEmpty}},
 });
 
 /// Returns the type id of a field's counter. It does not compile for a field without a row.

@@ -199,12 +199,16 @@ constexpr auto kTable = std::to_array<KindRow>({
         "if one runs, see its output, and restart it unless it is still starting]]"},
     {Kind::kContainerThrew, "container_threw", kWarning, kMember, "fulmar_troubles", "FulmarTroubleLasts",
         "{its} Java container has caught an exception, so its service's state may differ from the others'",
-        "see the container's output; an answer may be an eighth of `log-term-length` at most; restart the member "
-        "and its container to rebuild the state from the log"},
+        "see the container's output; then run <cluster snapshot --wait>, which takes the state of a member without "
+        "an exception if there is one, and restart this member with its container"},
     {Kind::kServiceWaits, "service_waits", kWarning, kMember, "fulmar_troubles", "FulmarTroubleLasts",
         "{its} Java service waits while [[the client of session {session}|a client]] reads a long answer, so "
         "other clients wait too",
         "let that client read faster or ask for less, or raise `container.slowest-client` to end such sessions"},
+    {Kind::kSnapshotEmpty, "snapshot_empty", kCritical, kMember, "fulmar_troubles", "FulmarTroubleLasts",
+        "{its} Java service wrote nothing to the newest snapshot, so a start from there loses all earlier state",
+        "if the service has no state, set `container.empty-snapshots = true`; otherwise let onTakeSnapshot write "
+        "it, stop all members, move that snapshot's file out of each `dir`, and start them again"},
     {Kind::kIngressLost, "ingress_lost", kCritical, kMember, "fulmar_troubles", "FulmarTroubleLasts",
         "{it} has lost the link or the address at which clients reach it, so it leads only if no other "
         "member can serve them",

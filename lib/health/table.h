@@ -47,6 +47,7 @@ enum class Kind : std::uint8_t {
     kNoContainer,
     kContainerThrew,
     kServiceWaits,
+    kSnapshotEmpty,
     kIngressLost,
     kClientsLost,
     kAnswersLost,

@@ -1,7 +1,8 @@
 // The stand-in or its caller as a process, with the arguments and the output of
 // tests/interop/programs/Tally.java. usage: tally container DRIVER_DIR FOLDER BALLAST | tally caller
-// DRIVER_DIR ID=HOST:PORT,... The container obeys the files `hang`, `throw`, `fail-start`, `fail-snapshot`
-// and `write-nothing` in its folder, and writes its terms' versions to the file `versions` there.
+// DRIVER_DIR ID=HOST:PORT,... The container obeys the files `major`, `hang`, `throw`, `fail-start`,
+// `fail-snapshot` and `write-nothing` in its folder, and writes its terms' versions to the file `versions`
+// there.
 #include <cstdio>
 #include <filesystem>
 #include <fmt/format.h>
@@ -37,6 +38,7 @@ void run_container(Client& client, const std::filesystem::path& folder, std::siz
     StandIn::Habits habits{.ballast = ballast,
         .fails_start = exists(folder / "fail-start"),
         .writes_nothing = exists(folder / "write-nothing")};
+    std::ifstream(folder / "major") >> habits.major;
     StandIn container(client, habits);
     bool hangs = false;
     std::size_t terms = 0;

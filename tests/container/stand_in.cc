@@ -168,6 +168,7 @@ void StandIn::on_entry(View entry, std::int64_t position) {
     } else if (kind == kNewTerm) {
         expect(subject == position, "a term's event names another position");
         versions_.push_back(at<std::int32_t>(entry, 52));
+        has_ended_ = habits_.major >= 0 && versions_.back() >> 16 != habits_.major;
     } else if (kind == kAction && at<std::int32_t>(entry, 32) == 2) {
         take_snapshot();
     }

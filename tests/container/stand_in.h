@@ -25,7 +25,8 @@ class StandIn {
         bool fails_snapshot = false;
         bool writes_nothing = false;  ///< Its snapshots have only the container's markers.
         bool throws = false;          ///< It counts an exception, once.
-        int burst = 0;                ///< It sends so many further answers of 4 kB with the number 0, once.
+        std::int32_t major = 0;  ///< It ends at a term with another major version, unless this is negative.
+        int burst = 0;           ///< It sends so many further answers of 4 kB with the number 0, once.
     };
 
     StandIn(Client& client, const Habits& habits);

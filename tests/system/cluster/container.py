@@ -123,8 +123,10 @@ class State(ContainerTest):
         self.restarted(cluster)
         await_that(lambda: cluster.settle()['requests'] >= requests, 'the state from the log')
         cluster.snapshot()
+        self.await_verdict(cluster, member, 'wrote nothing to the newest snapshot')
         self.restarted(cluster)
-        self.assertNotIn('wrote nothing', member.process.output())
+        await_that(lambda: 'wrote nothing to the newest snapshot' in cluster.fulmar(member, 'status').stdout, 'the trouble')
+        self.assertNotIn('whole log is replayed', member.process.output())
         self.assertEqual(said(cluster.containers[member]).get('requests', 0), 0)
 
     def test_a_service_without_state_may_say_so(self):
@@ -170,11 +172,57 @@ class State(ContainerTest):
         self.restarted(cluster, **{'container.app-version': '0.1.0'})
         self.assertEqual(self.versions(cluster, 2), ['1', '256'])
 
-    def test_a_followers_exception_shows_at_the_leader(self):
+    def test_a_start_with_a_wrong_major_version_does_no_lasting_harm(self):
+        cluster = self.serving(1)
+        member = cluster.members[0]
+        requests = cluster.settle()['requests']
+        cluster.kill_pairs()
+        cluster.start_pairs(**{'container.app-version': '2.0.0'})
+        self.assert_refused(member.process, 1, 'set container.app-version to its own')
+        cluster.start_pairs(**{'container.app-version': '0.0.1'})
+        cluster.await_answers()
+        self.assertGreater(cluster.settle()['requests'], requests)
+
+    def test_a_term_that_has_run_keeps_its_major_version(self):
+        cluster = self.serving(1)
+        (cluster.folder(cluster.members[0]) / 'major').write_text('-1')
+        self.restarted(cluster, **{'container.app-version': '1.0.0'})
+        self.assertEqual(self.versions(cluster, 2), ['1', '65536'])
+
+    def test_a_snapshot_without_state_is_not_taken_from_another_member(self):
+        cluster = self.cluster(**{'snapshot-interval': '128k'})
+        for member in cluster.members:
+            (cluster.folder(member) / 'write-nothing').touch()
+        odd, *others = cluster.members
+        cluster.start_pairs(*others)
+        cluster.start(odd, **{'container.empty-snapshots': True})
+        cluster.await_answers()
+        cluster.start_container(odd)
+        cluster.await_answers(600)
+        for member in others:
+            self.await_error(member, 'is not used: the service wrote nothing')
+            self.assertEqual(member.status()['log_begin'], 0)
+
+    def test_the_first_snapshot_can_be_given_up(self):
+        cluster = self.serving(1)
+        cluster.await_answers(600)
+        cluster.snapshot()
+        cluster.await_answers(200)
+        requests = cluster.settle()['requests']
+        cluster.kill_pairs()
+        next(pathlib.Path(cluster.members[0].dir).glob('*.snapshot')).unlink()
+        cluster.start_pairs()
+        await_that(lambda: cluster.settle()['requests'] >= requests, 'the state from the log')
+
+    def test_an_exception_shows_and_keeps_that_members_state_out_of_snapshots(self):
         cluster = self.serving()
-        member = cluster.members[cluster.leader().id - 1]
+        member, other = (cluster.members[cluster.leader().id - back] for back in (1, 2))
         (cluster.folder(member) / 'throw').touch()
+        (cluster.folder(other) / 'fail-snapshot').touch()
         self.await_verdict(cluster, cluster.leader(), 'At risk', f"member {member.id}'s Java container has caught an exception")
+        cluster.fulmar(cluster.leader(), 'cluster', 'snapshot')
+        self.await_error(member, "fetches another member's snapshot")
+        await_that(lambda: all(each.status()['snapshot'] > 0 for each in cluster.members), "the leader's snapshot")
 
 
 class Outages(ContainerTest):
