@@ -3,9 +3,9 @@
 #include <utility>
 
 #include "backup/restore_cut.h"
+#include "base/printable.h"
 #include "config/advice.h"
 #include "sequencer/order/keeping_schema.h"
-#include "sequencer/retention/wording.h"
 
 namespace fulmar::backup {
 
@@ -62,14 +62,14 @@ std::vector<std::string> LaterLimits::warnings() const {
         if (!names.second.empty()) {
             options.insert(options.end(), {"--to", names.second});
         }
-        lines.push_back("a limit on " + sequencer::quote(names.first) +
+        lines.push_back("a limit on '" + base::printable(names.first) + "'" +
                         " was given after the cut, and is dropped: give it again with " +
                         config::advised({"sequencer limit", {names.first}, std::move(options)}));
     }
     for (const auto& [names, rate] : at_cut_) {
         if (!at_end_.contains(names)) {
             lines.push_back(
-                "a limit on " + sequencer::quote(names.first) +
+                "a limit on '" + base::printable(names.first) + "'" +
                 " was removed after the cut, and holds again: `fulmar sequencer status` lists it");
         }
     }

@@ -57,9 +57,7 @@ class Bridge final : public cluster::ExternalService {
         health.is_snapshot_empty = is_snapshot_empty_ && !options_.accepts_empty_snapshots;
         health.layer_state = container_.errors() > 0 ? 1 : 0;
     }
-    [[nodiscard]] bool doubts_others() const override {
-        return std::ranges::any_of(member_.health.health().peers, &cluster::PeerHealth::layer_state);
-    }
+    [[nodiscard]] std::optional<bool> stores_snapshot() const override;
 
     void on_message(const ClusterMessage& /*message*/, ClusterServiceContext& /*context*/) override {}
     void on_session_close(
@@ -412,13 +410,17 @@ std::string Bridge::judge_snapshot(bool has_thrown) {
     if (!frames_.has_state() && !is_commanded_ && !options_.accepts_empty_snapshots) {
         return "onTakeSnapshot wrote nothing: write the state there, or set container.empty-snapshots if there is none";
     }
-    const auto is_sound = [](const cluster::PeerHealth& peer) {
-        return peer.standing == cluster::Standing::kVoter && peer.layer_state == 0;
-    };
-    if (container_.errors() > 0 && std::ranges::any_of(member_.health.health().peers, is_sound)) {
-        return "the Java container has caught an exception, so the member fetches another member's snapshot";
-    }
     return {};
+}
+
+/// A state after an exception must not replace one without.
+std::optional<bool> Bridge::stores_snapshot() const {
+    const bool has_thrown = container_.errors() > 0;
+    const auto differs = [has_thrown](const cluster::PeerHealth& peer) {
+        return peer.standing == cluster::Standing::kVoter && (peer.layer_state != 0) != has_thrown;
+    };
+    return std::ranges::any_of(member_.health.health().peers, differs) ? std::optional(!has_thrown)
+                                                                       : std::nullopt;
 }
 
 bool Bridge::take_snapshot(SnapshotWriter& writer, std::size_t bytes_wanted) {

@@ -5,6 +5,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <span>
 
 #include "fulmar/cluster_service.h"
@@ -33,8 +34,9 @@ class ExternalService : public ClusterService {
     [[nodiscard]] virtual TermMark mark() const = 0;
     /// Clients' messages wait in their streams while this holds.
     [[nodiscard]] virtual bool is_behind() const = 0;
-    /// Another member's state may be wrong, so this one stores a snapshot even as the leader.
-    [[nodiscard]] virtual bool doubts_others() const = 0;
+    /// Returns whether this member stores the snapshot whose event it has applied, or else fetches another's.
+    /// It is empty where the member's role decides.
+    [[nodiscard]] virtual std::optional<bool> stores_snapshot() const = 0;
     /// Sets the facts about the container. Unless its state is kFine, the member does not campaign, and
     /// passes the lead on.
     virtual void describe(MemberHealth& health) const = 0;

@@ -20,7 +20,7 @@ void Member::ask_for_snapshot() {
 
 void Member::on_action(ClusterAction action, std::int64_t position) {
     if (action == ClusterAction::kSnapshot) {
-        snapshots_.on_action(position, external_ != nullptr && external_->doubts_others());
+        snapshots_.on_action(position, external_ != nullptr ? external_->stores_snapshot() : std::nullopt);
         is_state_held_ = snapshots_.holds_state();
     }
 }

@@ -112,13 +112,13 @@ void SnapshotKeeper::load() {
 
 // ---- taking
 
-void SnapshotKeeper::on_action(std::int64_t position, bool is_needed) {
+void SnapshotKeeper::on_action(std::int64_t position, std::optional<bool> stores) {
     FULMAR_SIM_ASSERT(loading_ == nullptr && encoder_ == nullptr,
         "nothing is applied while the state is loaded or written");
     last_action_ = position;
     action_time_ns_ = state_.time_ns();
     const bool has_others = node_.membership().voters() > 1;
-    is_wished_ = node_.role() != raft::Role::kLeader || !has_others || is_needed;
+    is_wished_ = stores.value_or(node_.role() != raft::Role::kLeader || !has_others);
 }
 
 void SnapshotKeeper::begin_to_take() {

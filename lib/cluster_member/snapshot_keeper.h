@@ -70,8 +70,10 @@ class SnapshotKeeper {
     /// writes the last one does not stop the log; it is taken later.
     [[nodiscard]] bool holds_state() const;
     [[nodiscard]] bool is_writing() const { return output_ != nullptr; }
-    /// The log has come to a SNAPSHOT action. is_needed: the others' snapshots may be wrong.
-    void on_action(std::int64_t position, bool is_needed = false);
+    /// The log has come to a SNAPSHOT action. stores: see ExternalService::stores_snapshot().
+    void on_action(std::int64_t position, std::optional<bool> stores = {});
+    /// While this is set, no snapshot replaces any log.
+    void set_newest_empty(bool is_empty) { is_newest_empty_ = is_empty; }
     /// Whether a leader should append such an action, for the log has grown by so much.
     [[nodiscard]] bool is_due() const {
         return options_.snapshot_interval > 0 &&
@@ -186,6 +188,7 @@ class SnapshotKeeper {
     std::optional<std::int64_t> passed_over_;  // No snapshot up to this position replaces any log.
 
     std::int64_t last_action_;
+    bool is_newest_empty_ = false;
     bool is_wished_ = false;  // to be taken, here
     std::int64_t taken_ = -1;
     std::int64_t action_time_ns_ = 0;

@@ -47,7 +47,7 @@ ALLOWED = {
     'backup': {'sequencer/order', 'sequencer/state', 'cluster_client', 'cluster_log', 'cluster', 'archive', 'raft', 'client',
                'config', 'port', 'wire', 'base', 'fulmar'},
     'archive_streams': {'archive', 'client', 'port', 'wire', 'base', 'fulmar'},
-    'archive_client': {'archive', 'connecting', 'client', 'config', 'base', 'fulmar'},
+    'archive_client': {'archive', 'connecting', 'client', 'config', 'wire', 'base', 'fulmar'},
     'archive_server': {'archive', 'archive_client', 'archive_streams', 'client', 'config', 'layout', 'observe', 'port', 'ring',
                        'wire', 'base', 'fulmar'},
     'cluster_client': {'cluster', 'connecting', 'client', 'config', 'wire', 'base', 'fulmar'},

@@ -122,10 +122,12 @@ class State(ContainerTest):
         requests = cluster.settle()['requests']
         self.restarted(cluster)
         await_that(lambda: cluster.settle()['requests'] >= requests, 'the state from the log')
-        cluster.snapshot()
+        for _ in range(2):
+            cluster.snapshot()
         self.await_verdict(cluster, member, 'wrote nothing to the newest snapshot')
         self.restarted(cluster)
         await_that(lambda: 'wrote nothing to the newest snapshot' in cluster.fulmar(member, 'status').stdout, 'the trouble')
+        self.assertEqual(member.status()['log_begin'], 0)
         self.assertNotIn('whole log is replayed', member.process.output())
         self.assertEqual(said(cluster.containers[member]).get('requests', 0), 0)
 
@@ -220,9 +222,11 @@ class State(ContainerTest):
         (cluster.folder(member) / 'throw').touch()
         (cluster.folder(other) / 'fail-snapshot').touch()
         self.await_verdict(cluster, cluster.leader(), 'At risk', f"member {member.id}'s Java container has caught an exception")
+        (cluster.folder(member) / 'fail-snapshot').touch()
+        cluster.await_answers()
         cluster.fulmar(cluster.leader(), 'cluster', 'snapshot')
-        self.await_error(member, "fetches another member's snapshot")
         await_that(lambda: all(each.status()['snapshot'] > 0 for each in cluster.members), "the leader's snapshot")
+        self.assertNotIn('onTakeSnapshot', member.process.stderr)
 
 
 class Outages(ContainerTest):
