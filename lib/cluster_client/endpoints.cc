@@ -29,6 +29,14 @@ void KnownMembers::note(const MemberEndpoint& member, std::string_view listed) {
     }
 }
 
+void KnownMembers::note_all(std::string_view listed) {
+    if (const auto all = parse_endpoints(listed)) {
+        for (const MemberEndpoint& member : *all) {
+            note(member, listed);
+        }
+    }
+}
+
 std::string KnownMembers::endpoints(std::string_view listed) const {
     const std::string in_use = members.empty() ? std::string(listed) : endpoints_text(members);
     return others.empty() ? in_use : in_use + "," + endpoints_text(others);

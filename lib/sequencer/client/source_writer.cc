@@ -200,6 +200,9 @@ int SourceWriter::connect() {
                 "a source's name must have 1 to 255 characters, and a replica's name at most 255"});
             return 0;
         }
+        if (known_ != nullptr) {
+            known_->note_all(options_.sequencer.members);
+        }
         auto connector = cluster_client::Connector::create(client_, session_options());
         if (!connector) {
             end({EndReason::kInvalidOptions, connector.error()});

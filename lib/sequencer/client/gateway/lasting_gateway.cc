@@ -145,11 +145,7 @@ void LastingGateway::open() {
                      : resumption_;
     // The members may have changed again since the last gateway, and may have other histories by now.
     known_->survey = {};
-    if (const auto listed = cluster_client::parse_endpoints(options_.sequencer.members)) {
-        for (const cluster_client::MemberEndpoint& member : *listed) {
-            known_->note(member, options_.sequencer.members);
-        }
-    }
+    known_->note_all(options_.sequencer.members);
     gateway_ = std::make_unique<Gateway::Core>(*client_,
         GatewayOptions{.sequencer = options_.sequencer,
             .name = name_,
