@@ -11,8 +11,8 @@ namespace {
 
 /// A new writer waits so long for its run, so that its first offer succeeds.
 constexpr Duration kFirstRunWait = seconds(1);
-/// The copies of so many bytes still fit a core's cache.
-constexpr std::int64_t kConfirmationLength = 256 << 10;
+/// A writer asks whether its messages are durable after so many bytes, so that its copies stay few.
+constexpr std::int64_t kConfirmationLength = 1 << 20;
 
 }  // namespace
 
