@@ -253,8 +253,9 @@ class Member final : private ConsensusHandler, private StateOutput, private Oper
     Instant now_;
     ChoreSchedule chores_;
     SliceSchedule slices_;
-    bool is_slicing_ = false;  // Otherwise the chores do all periodic work that is due.
-    bool may_sleep_ = false;   // after the next poll
+    bool is_slicing_ = false;        // Otherwise the chores do all periodic work that is due.
+    bool has_layer_waited_ = false;  // The last chores left the layer's out.
+    bool may_sleep_ = false;         // after the next poll
     base::TurnTimer turn_;
 
     // The consensus and its log

@@ -185,17 +185,28 @@ class MemberJudge {
         }
     }
 
-    /// Adds the troubles that kHealthFacts names, in the order of their kinds.
-    void judge_single_facts() {
-        const std::ptrdiff_t first = std::ssize(found_);
-        for (const HealthFact& fact : kHealthFacts) {
-            if (fact.options.trouble && fact.get(of_) != 0) {
-                health::Trouble& trouble = add(*fact.options.trouble);
-                if (fact.options.add_figures != nullptr) {
-                    fact.options.add_figures(trouble, of_);
+    template <std::size_t kRow>
+    void judge_fact() {
+        constexpr const HealthFact& kFact = kHealthFacts[kRow];
+        if constexpr (kFact.options.trouble.has_value()) {
+            if (const auto value = of_.*std::get<kFact.field.index()>(kFact.field);
+                value != decltype(value){}) {
+                health::Trouble& trouble = add(*kFact.options.trouble);
+                if (auto* add_figures = kFact.options.add_figures; add_figures != nullptr) {
+                    add_figures(trouble, of_);
                 }
             }
         }
+    }
+
+    /// Adds the troubles that kHealthFacts names, in the order of their kinds.
+    void judge_single_facts() {
+        const std::ptrdiff_t first = std::ssize(found_);
+        // A leader does this inside a turn, so the table is read at compile time.
+        [this]<std::size_t... kRow>(std::index_sequence<kRow...>) {
+            (judge_fact<kRow>(), ...);
+        }
+        (std::make_index_sequence<kHealthFacts.size()>());
         std::ranges::sort(found_.begin() + first, found_.end(), {}, &health::Trouble::kind);
     }
 

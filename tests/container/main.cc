@@ -50,6 +50,7 @@ void run_container(Client& client, const std::filesystem::path& folder, std::siz
             hangs = exists(folder / "hang");
             habits.fails_snapshot = exists(folder / "fail-snapshot");
             habits.throws = exists(folder / "throw");
+            habits.ballast = ballast + (habits.throws ? 100'000 : 0);  // Its state differs from then on.
             if (std::exchange(terms, container.versions().size()) != container.versions().size()) {
                 std::ofstream(folder / "versions")
                     << fmt::format("{}\n", fmt::join(container.versions(), " "));

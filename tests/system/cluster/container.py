@@ -222,11 +222,9 @@ class State(ContainerTest):
         (cluster.folder(member) / 'throw').touch()
         (cluster.folder(other) / 'fail-snapshot').touch()
         self.await_verdict(cluster, cluster.leader(), 'At risk', f"member {member.id}'s Java container has caught an exception")
-        (cluster.folder(member) / 'fail-snapshot').touch()
-        cluster.await_answers()
         cluster.fulmar(cluster.leader(), 'cluster', 'snapshot')
         await_that(lambda: all(each.status()['snapshot'] > 0 for each in cluster.members), "the leader's snapshot")
-        self.assertNotIn('onTakeSnapshot', member.process.stderr)
+        self.assertLess(next(pathlib.Path(member.dir).glob('*.snapshot')).stat().st_size, 100_000)
 
 
 class Outages(ContainerTest):
