@@ -208,7 +208,7 @@ void TopicReading::finish(Tracks::iterator entry, const RunFacts& run) {
             .text = link_.about(
                 "messages of plain publishers may be missing, because the archive did not record for a while before " +
                 base::utc_text(std::clamp<std::int64_t>(run.began_ms, 0, INT64_MAX / 1'000'000) * 1'000'000) +
-                ": publish with a topic's writer, which loses nothing")});
+                ": use a topic's writer, which waits for the archive")});
     } else if (run.state != RunState::kWhole && config::is_raw_channel(link_.topic().summary.channel)) {
         tell({GapCause::kNotRecorded, run.session_id, track.position, 0,
             link_.about(

@@ -1,4 +1,4 @@
-/// What members compare of their services, and what a backup stores of them: `name, name; key = value, ...`.
+/// Members compare this list of their services, and backups store it as `name, name; key = value, ...`.
 /// threads: values.
 #pragma once
 

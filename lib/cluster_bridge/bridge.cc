@@ -139,8 +139,8 @@ class Bridge final : public cluster::ExternalService {
     bool is_own_log_ = false;  // A snapshot or the log's first session has shown that.
     std::int32_t leaders_mark_ = 0;
     bool has_refused_ = false;
-    std::int64_t offered_term_end_ =
-        0;                     // of this leader's first event, until the container has accepted that
+    /// The end of this leader's first event. It is 0 once the container has accepted that event.
+    std::int64_t offered_term_end_ = 0;
     raft::Term led_term_ = 0;  // 0 while the container follows
     std::int64_t next_ack_ = 1;
     std::int64_t handled_ = 0;  // All that the container has sent up to this position was read.
@@ -408,7 +408,7 @@ std::string Bridge::judge_snapshot(bool has_thrown) {
         return "onTakeSnapshot of the Java service has failed: see the container's output";
     }
     if (!frames_.has_state() && !is_commanded_ && !options_.accepts_empty_snapshots) {
-        return "onTakeSnapshot wrote nothing: write the state there, or set container.empty-snapshots if there is none";
+        return "onTakeSnapshot wrote nothing: let it write the service's state, or set container.empty-snapshots for a service without state";
     }
     return {};
 }

@@ -14,7 +14,7 @@
 
 namespace fulmar::cluster {
 
-/// What a leader adds to its term's first event.
+/// A leader writes this into its term's first event.
 struct TermMark {
     /// The event's appVersion, by which the service knows a log as its own. It is 0 only without a container.
     std::int32_t number = 0;

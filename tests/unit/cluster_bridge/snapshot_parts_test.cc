@@ -1,4 +1,4 @@
-// What the bridge keeps between two snapshots, and what it stores.
+// Tests the bridge's timers, messages and snapshot records.
 #include <doctest/doctest.h>
 
 #include "cluster/service_names.h"
