@@ -94,7 +94,8 @@ class SecureFolder(SystemTest):
         roles = self.dir_of('host0') / 'roles'
         self.assertNotIn('tenant', roles.read_text(), 'older drivers would reject the file')
         added = self.attempt('add', 'tenant', 'Acme')
-        self.assertIn("must begin with 'acme.'. Upgrade first", ' '.join(added.stdout.split()), added.output())
+        for advice in "must begin with 'acme.'.", "The limits of 'Acme' do not hold for it", 'Upgrade first':
+            self.assertIn(advice, ' '.join(added.stdout.split()), added.output())
         self.secure('add', 'tenant', 'other')
         self.assertEqual(roles.read_text().count('tenant   *.tenant.my-orders\n'), 1)
         self.secure('renew')
