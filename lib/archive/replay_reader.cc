@@ -56,6 +56,16 @@ void ReplayReader::fail_damaged(std::int64_t begin, std::int64_t end, const std:
         subject_.recording_id, begin, end, segment_name(subject_.recording_id, segment_base_) + ": " + why};
 }
 
+void ReplayReader::fail_uncovered(std::int64_t end) {
+    const std::string why = sidecar_name(subject_.recording_id, segment_base_) + " lacks their checksums";
+    failure_behind_ =
+        Failure{"positions " + std::to_string(read_position_) + " to " + std::to_string(end) +
+                    " cannot be checked: " + why +
+                    "; restore that file from a copy, or read them unchecked with `fulmar archive replay " +
+                    std::to_string(subject_.recording_id) + "`",
+            Damage{subject_.recording_id, read_position_, end, why}};
+}
+
 bool ReplayReader::is_busy() const {
     return is_opening_ || is_closing_ || sidecar_.is_busy() ||
            std::any_of(pieces_.begin(), pieces_.end(),
@@ -134,12 +144,14 @@ bool ReplayReader::plan(Piece& piece, const Range& range) {
     if (next == Next::kWait) {
         return false;
     }
-    if (next == Next::kNone) {
-        return plan_uncovered(piece, range.until);
-    }
     const SidecarEntry& entry = sidecar_.entry();
-    if (entry.position > read_position_) {
-        return plan_uncovered(piece, std::min(range.until, entry.position));
+    if (next == Next::kNone || entry.position > read_position_) {
+        const std::int64_t end = next == Next::kNone ? range.recorded : entry.position;
+        if (subject_.needs_checksums) {
+            fail_uncovered(std::min(end, segment_base_ + subject_.shape.segment_length));
+            return false;
+        }
+        return plan_uncovered(piece, std::min(range.until, end));
     }
     if (entry.kind == SidecarKind::kPadding && entry.position < read_position_) {
         return plan_uncovered(piece, range.until);  // within padding there is nothing

@@ -4,7 +4,7 @@
 /// CRC-32C; a block of which only a part is wanted is read and checked as a whole. What looks bad is read
 /// again before it is believed to be. Of a recording that goes on, a block is read when all of it is
 /// recorded, so that a live replay is checked like any other.
-/// Not checked: what no entry covers, as segments that a stock archive wrote, or entries that were lost.
+/// What no entry covers is not checked, unless it `needs_checksums`: a stock archive's segments have none.
 /// There the frames' own checksums are looked at, if the archive is told that they have some.
 ///
 /// Memory: two pieces of `read_length`, or of the longest block if that is longer, whatever the recording's
@@ -37,6 +37,7 @@ class ReplayReader final : public StorageUser {
         std::int64_t start_position = 0;  ///< of the recording
         std::int64_t position = 0;        ///< where reading begins
         std::int32_t read_length = 0;     ///< of a piece
+        bool needs_checksums = false;     ///< What no entry covers is damaged.
     };
     /// What may be read now.
     struct Range {
@@ -111,6 +112,7 @@ class ReplayReader final : public StorageUser {
     [[nodiscard]] bool open_segment();
     [[nodiscard]] bool plan(Piece& piece, const Range& range);
     [[nodiscard]] bool plan_uncovered(Piece& piece, std::int64_t until);
+    void fail_uncovered(std::int64_t end);
     void plan_blocks(Piece& piece, const Range& range);
     void begin(Piece& piece, std::int64_t from, std::int64_t length);
     [[nodiscard]] bool submit(Piece& piece, Instant now);

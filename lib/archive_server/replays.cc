@@ -50,6 +50,7 @@ void Replays::start(Asker asker, const Request& request) {
     auto replay = std::make_unique<Replay>();
     replay->asker = asker;
     replay->is_of_topic = is_of_topic;
+    replay->init.needs_checksums = is_of_topic;
     replay->rights = request.rights;
     if (const ControlSession* session = context_.sessions.find(asker.control_session_id)) {
         replay->client = session->description();

@@ -316,7 +316,7 @@ void Topic::decide_ends() {
         // A writer waits for the archive, and then fills its hole.
         const bool is_resent = run != note_.runs.end() && run->second.is_of_writer(id()) &&
                                (now - deaf_at_ < kContinuationWait || !beginning_.empty() ||
-                                   resends_.of(run->second.initial_term_id).stream_id != 0);
+                                   resends_.expects(run->second.initial_term_id));
         const bool is_over =
             !settings_ ||
             (!is_resent && (now - std::max(since, deaf_at_) >= kContinuationWait ||
@@ -410,7 +410,6 @@ TopicSummary Topic::short_summary() const {
 
 TopicSummary Topic::summary() {
     TopicSummary summary = short_summary();
-    summary.gaps = resends_.overdue();
     for (auto& [number, run] : note_.runs) {
         if (run.is_open() || context_.last_damage.contains(run.recording_id)) {
             refresh(run, parts_);

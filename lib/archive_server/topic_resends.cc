@@ -76,9 +76,9 @@ void TopicResends::close(Holes::iterator hole) {
     ++version_;
 }
 
-std::int64_t TopicResends::overdue() const {
-    return std::ranges::count_if(
-        holes_, [this](const auto& each) { return context_.now - each.second.since >= kHoleOverdue; });
+bool TopicResends::expects(std::int32_t writer_id) const {
+    const auto hole = holes_.find(writer_id);
+    return hole != holes_.end() && context_.now - hole->second.since < kHoleOverdue;
 }
 
 Resend TopicResends::of(std::int32_t writer_id) const {

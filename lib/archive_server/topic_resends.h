@@ -27,8 +27,8 @@ class TopicResends {
     bool on_end(std::int64_t recording_id);
 
     [[nodiscard]] Resend of(std::int32_t writer_id) const;
-    /// Returns how many holes their writers have left open for seconds.
-    [[nodiscard]] std::int64_t overdue() const;
+    /// Returns whether the writer has a hole so new that readers wait for it.
+    [[nodiscard]] bool expects(std::int32_t writer_id) const;
     /// It grows whenever a writer is asked for something.
     [[nodiscard]] std::int64_t version() const { return version_; }
 

@@ -60,6 +60,7 @@ class ReplaySession {
         ExclusivePublication* publication = nullptr;  ///< outlives the session
         std::int32_t read_length = 0;                 ///< of a piece
         bool checks_frames = false;                   ///< by Aeron's checksum, what no sidecar covers
+        bool needs_checksums = false;  ///< Only this archive records a topic, so all of it had checksums.
         bool keeps_overruns =
             false;  ///< In any other recording than a raw one, a peer has written the padding.
         Duration connect_timeout;

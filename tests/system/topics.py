@@ -192,6 +192,17 @@ class Topics(ArchiveTest):
                          [2 << 20, 4 << 20])
         self.assertEqual(int(lines[-1]['message']), 5000)
 
+    def test_a_reader_gets_nothing_whose_checksum_is_lost(self):
+        self.archive('archive', None, '--config', self.table('[topics.t]\nchannel = "aeron:ipc?term-length=64k"\n'))
+        self.write(numbers(1, 5000, 1000))
+        os.remove(f'{self.scratch}/archive/0-{1 << 20}.crc')
+        with open(f'{self.scratch}/archive/0-{3 << 20}.crc', 'r+b') as file:
+            file.write(bytes(os.path.getsize(file.name)))
+        lines = [line for line in self.lines('replay', '--topic', 't', status=1) if 'pass' not in line]
+        self.assertEqual([(line['position'], line['length']) for line in lines if line.get('cause') == 'DAMAGED'],
+                         [(1 << 20, 1 << 20), (3 << 20, 1 << 20)])
+        self.assertEqual(int(lines[-1]['message']), 5000)
+
     def test_retention_bounds_the_disk_and_leaves_a_gap(self):
         table = self.table('[topics.t]\nchannel = "aeron:ipc?term-length=64k"\nkeep-bytes = "1m"\n')
         self.archive('archive', None, '--config', table)

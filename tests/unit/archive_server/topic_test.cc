@@ -151,6 +151,30 @@ TEST_CASE("topic: a restore under an idle writer shows as a gap, and fails a lat
     CHECK(rig.run_until([&] { return !writer->poll_flush() || writer->error(); }));
 }
 
+TEST_CASE("topic: a hole that an idle writer leaves open is a gap for readers, and can still be filled") {
+    TopicRig rig;
+    const auto writer = rig.open_writer();
+    const auto other = rig.client->add_subscription(TopicRig::kChannel, kStream).value();
+    rig.send(*writer, "first");
+    rig.flush(*writer);
+    rig.stop();
+    rig.send(*writer, "late");
+    other->poll([](std::span<const std::byte>, const Header&) {}, 100);
+    rig.run(milliseconds(10));
+    rig.start();
+    rig.write("other");
+    rig.run(seconds(6));
+    const Lines before = rig.read();
+    CHECK(std::ranges::count(before, "BROKEN_OFF") == 1);
+    CHECK(before.size() == 3);
+    CHECK(rig.count(counter_type::kTopicGaps) == 1);
+    const std::string cursor = rig.cursor;
+    rig.flush(*writer);
+    CHECK(rig.read(TopicStart::after(cursor)) == Lines{"late"});
+    CHECK(rig.read() == Lines{"first", "other", "late"});
+    CHECK(rig.count(counter_type::kTopicGaps) == 0);
+}
+
 TEST_CASE("topic: a writer sends again what only a subscriber has got") {
     for (const Lines& more : {Lines{}, Lines{"short"}}) {
         TopicRig rig;
