@@ -67,6 +67,11 @@ if with_apps
         install_dir: get_option('datadir') / 'fulmar/scripts')
 endif
 
+# It runs only at installation, so no build waits for Doxygen.
+if not is_part
+    meson.add_install_script(find_program('python3'), '-B', files('documents.py'), get_option('datadir') / 'doc/fulmar', install_tag: 'doc')
+endif
+
 cmake_dir = get_option('libdir') / 'cmake/fulmar'
 foreach file : ['fulmar-config.cmake', 'fulmar-config-version.cmake']
     configure_file(input: file + '.in', output: file, install: not is_part, install_dir: cmake_dir, install_tag: 'devel',

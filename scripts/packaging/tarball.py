@@ -1,6 +1,7 @@
 """Packs an installation with its DPDK and its other shared libraries, so that it works in any folder (lib/decisions/0156)."""
 from __future__ import annotations
 
+import datetime
 import pathlib
 import platform
 import re
@@ -21,6 +22,16 @@ HOST_FOLDERS = f'/usr/lib64:/usr/lib/{platform.machine()}-linux-gnu'
 CMAKE_RUN_PATH = """
 set_target_properties(fulmar::client fulmar::c PROPERTIES
     INTERFACE_LINK_OPTIONS "-L${_fulmar_prefix}/lib;LINKER:-rpath,${_fulmar_prefix}/lib")
+"""
+CHANGED_LIBRARIES = """The libraries below were changed on {date}, when this tarball was made. Some are under the GNU LGPL.
+
+patchelf has set the run path (DT_RPATH) of each, so that it finds its neighbours. In librte_eal, the name of the machine's folder
+of drivers was also blanked. No machine code was changed. scripts/packaging/tarball.py in Fulmar's source makes these changes.
+
+`apt-get source SOURCE=VERSION` fetches a library's source on {system}. The file SOURCE_VERSION in this
+folder has its copyright and terms, and common-licenses/ has the full licences. The last column says LGPL if that file names the
+LGPL. Fulmar's programs load the libraries dynamically, so you may replace each by your own build.
+
 """
 
 
@@ -70,12 +81,22 @@ def add_licenses(top: pathlib.Path, libraries: set[pathlib.Path], c_licenses: pa
     # dpkg knows some of them under /lib and others under /usr/lib.
     names = [prefix + str(path.resolve()).removeprefix('/usr') for path in libraries for prefix in ('', '/usr')]
     found = subprocess.run(['dpkg-query', '--search', *names], check=False, capture_output=True, text=True).stdout
+    owners = {path.removeprefix('/usr'): package for package, path in re.findall(r'^([^\s:]+)\S* (/.*)', found, re.M)}
     # A DPDK that was built by hand has the same terms as Debian's.
-    packages = {*re.findall(r'^([^\s:]+)\S* /', found, re.M), 'libdpdk-dev', 'nlohmann-json3-dev'}
-    for line in output_of('dpkg-query', '--show', '--showformat', '${Package} ${source:Package}_${source:Version}\n',
+    packages = {*owners.values(), 'libdpdk-dev', 'nlohmann-json3-dev'}
+    sources = {}
+    for line in output_of('dpkg-query', '--show', '--showformat', '${Package} ${source:Package} ${source:Version}\n',
                           *packages).splitlines():
-        package, source = line.split()
-        shutil.copy(f'/usr/share/doc/{package}/copyright', folder / source)
+        package, source, version = line.split()
+        terms = pathlib.Path(shutil.copy(f'/usr/share/doc/{package}/copyright', folder / f'{source}_{version}'))
+        is_lgpl = re.search(rb'LGPL|(Lesser|Library)\s+General\s+Public', terms.read_bytes())
+        sources[package] = f'{source:<16} {version:<28} {"LGPL" if is_lgpl else ""}'.rstrip()
+    rows = [f'{"FILE":<36} {"SOURCE":<16} {"VERSION":<28} TERMS']
+    for path in sorted(libraries, key=lambda path: path.name):
+        owner = owners.get(str(path.resolve()).removeprefix('/usr'), '')
+        rows.append(f'{path.name:<36} {sources.get(owner, "(not from a package)")}')
+    notice = CHANGED_LIBRARIES.format(date=datetime.date.today(), system=platform.freedesktop_os_release()['PRETTY_NAME'])
+    (folder / 'CHANGED-LIBRARIES').write_text(notice + '\n'.join(rows) + '\n')
 
 
 def make_relocatable(top: pathlib.Path, libdir: str) -> None:
@@ -97,18 +118,6 @@ def make_relocatable(top: pathlib.Path, libdir: str) -> None:
     file.write_text(with_packed(text.replace('pugixml::pugixml', '"-lpugixml"')) + CMAKE_RUN_PATH)
 
 
-def add_manual(top: pathlib.Path) -> None:
-    """Adds what its pages link to as well."""
-    root = HERE.parents[1]
-    linked = {(page.parent / link).resolve() for page in root.glob('apps/manual/**/*.md')
-              for link in re.findall(r'\]\((\.\./[^)#]+)', page.read_text())}
-    for source in {root / 'apps/manual', *linked}:
-        for file in filter(pathlib.Path.is_file, [source, *source.rglob('*')]):
-            (top / 'doc' / file.relative_to(root)).parent.mkdir(parents=True, exist_ok=True)
-            shutil.copy(file, top / 'doc' / file.relative_to(root))
-    (top / 'manual').symlink_to('doc/apps/manual')
-
-
 def assemble(build: pathlib.Path, top: pathlib.Path) -> None:
     libdir = install_into(build, top)
     if libdir != 'lib':
@@ -124,7 +133,9 @@ def assemble(build: pathlib.Path, top: pathlib.Path) -> None:
         set_run_path(file, '$ORIGIN/../lib')
     make_relocatable(top, libdir)
     shutil.copytree(HERE.parent / 'prometheus', top / 'prometheus')
-    add_manual(top)
+    (top / 'share/doc/fulmar').rename(top / 'doc')
+    (top / 'share/doc').rmdir()
+    (top / 'manual').symlink_to('doc/apps/manual')
     for pattern in ('*.service', '*.toml', '*.rules', '*.conf', 'postinst'):
         for file in HERE.glob(pattern):
             shutil.copy(file, top / 'share/fulmar')

@@ -1,0 +1,41 @@
+#!/usr/bin/env python3
+"""Adds the manual, the examples and the API reference to an installation. `meson install` runs it."""
+from __future__ import annotations
+
+import argparse
+import os
+import pathlib
+import re
+import shutil
+import sys
+
+from api_reference import ROOT, write_reference
+
+
+def copy_manual(folder: pathlib.Path) -> None:
+    """Adds what its pages link to as well. All files keep their paths in the checkout, so the links work."""
+    linked = {(page.parent / link).resolve() for page in ROOT.glob('apps/manual/**/*.md')
+              for link in re.findall(r'\]\((\.\./[^)#]+)', page.read_text(encoding='utf-8'))}
+    for source in {ROOT / 'apps/manual', ROOT / 'apps/examples', *linked}:
+        for file in filter(pathlib.Path.is_file, [source, *source.rglob('*')]):
+            if '__pycache__' not in file.parts:
+                (folder / file.relative_to(ROOT)).parent.mkdir(parents=True, exist_ok=True)
+                shutil.copyfile(file, folder / file.relative_to(ROOT))
+                (folder / file.relative_to(ROOT)).chmod(0o755 if file.stat().st_mode & 0o100 else 0o644)
+
+
+def main() -> None:
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument('folder', help="where to put them, below Meson's prefix or the current folder")
+    folder = pathlib.Path(os.environ.get('MESON_INSTALL_DESTDIR_PREFIX', ''), parser.parse_args().folder)
+    os.umask(0o022)
+    copy_manual(folder)
+    if shutil.which('doxygen'):
+        shutil.rmtree(folder / 'api', ignore_errors=True)  # An earlier release may have had other pages.
+        write_reference(folder / 'api')
+    elif not os.environ.get('MESON_INSTALL_QUIET'):
+        print('The API reference is left out, because doxygen is missing: install it, and install Fulmar again.', file=sys.stderr)
+
+
+if __name__ == '__main__':
+    main()
