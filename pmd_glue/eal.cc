@@ -162,7 +162,7 @@ Result<EalMode> start_eal(const EalOptions& options) {
     const std::string defaults = add_card_defaults(args, options.pci_devices);
 
     install_log_sink(options.verbose);
-    avoid_other_users_runtime_dir();
+    FULMAR_TRY(moved_to, choose_runtime_dir(options.spare_folder));
     load_packed_drivers();
     leave_netvsc_alone(args);
     const int started = call_init(args, !options.verbose);
@@ -194,7 +194,7 @@ Result<EalMode> start_eal(const EalOptions& options) {
     mode.description = with_hugepages ? fmt::format("{}, hugepages ({})", mode.version, hugepages.reason)
                                       : fmt::format("{}, no hugepages ({} MiB of plain memory)", mode.version,
                                             options.memory_mib);
-    mode.description += defaults;
+    mode.description += defaults + (moved_to.empty() ? "" : ", runtime files in " + moved_to);
     eal.mode = mode;
     eal.running.store(true, std::memory_order_release);
     return mode;

@@ -21,6 +21,8 @@ struct EalOptions {
     std::int32_t hugepage_memory_mib = 64;
     /// Empty: fulmar-<pid>, so that processes never meet.
     std::string file_prefix;
+    /// An existing folder that takes the library's runtime folder if the usual one cannot be written.
+    std::string spare_folder;
     /// PCI addresses that will become ports, each with its driver's arguments after a comma if it has any;
     /// empty leaves the PCI bus alone, unless extra_args allow a device.
     std::vector<std::string> pci_devices;

@@ -49,6 +49,15 @@ void remove_unused(const std::filesystem::path& path, int fd) {
     return is_number && !std::filesystem::exists("/proc/" + pid, ignored);
 }
 
+/// Returns 0 if DPDK can make its folders in `parent`, and else the reason.
+[[nodiscard]] int runtime_dir_obstacle(const std::string& parent) {
+    const auto obstacle = [](const std::string& path) {
+        return ::faccessat(AT_FDCWD, path.c_str(), W_OK | X_OK, AT_EACCESS) == 0 ? 0 : errno;
+    };
+    const int reason = obstacle(parent + "/dpdk");
+    return reason == ENOENT ? obstacle(parent) : reason;
+}
+
 }  // namespace
 
 void RuntimeDir::hold(const std::filesystem::path& path) {
@@ -82,17 +91,34 @@ void RuntimeDir::remove() {
 }
 
 // NOLINTBEGIN(concurrency-mt-unsafe): DPDK offers no other way.  source: eal_create_runtime_dir
-void avoid_other_users_runtime_dir() {
-    const char* const named = std::getenv("XDG_RUNTIME_DIR");
-    const std::string usual = std::string(named != nullptr ? named : "/tmp") + "/dpdk";
-    if (::getuid() == 0 || ::access(usual.c_str(), W_OK | X_OK) == 0 || errno != EACCES) {
-        return;
+Result<std::string> choose_runtime_dir(const std::string& spare) {
+    const char* const chosen = std::getenv("RUNTIME_DIRECTORY");
+    const char* const users = std::getenv("XDG_RUNTIME_DIR");
+    const std::string usual = chosen != nullptr  ? chosen
+                              : ::getuid() == 0  ? "/var/run"
+                              : users != nullptr ? users
+                                                 : "/tmp";
+    const int reason = runtime_dir_obstacle(usual);
+    if (reason == 0) {
+        return std::string();
     }
-    const std::string own = "/tmp/fulmar-dpdk-" + std::to_string(::getuid());
-    (void)::mkdir(own.c_str(), S_IRWXU);
-    if (struct stat found{}; ::lstat(own.c_str(), &found) == 0 && found.st_uid == ::getuid()) {
-        (void)::setenv("RUNTIME_DIRECTORY", own.c_str(), 0);
+    // A socket's address has 108 bytes, and DPDK adds /dpdk/fulmar-PID/dpdk_telemetry.v2.
+    constexpr std::size_t kPathMax = 68;
+    for (const std::string& parent : {std::string("/tmp"), spare, std::string("/dev/shm")}) {
+        const std::string own = parent + "/fulmar-dpdk-" + std::to_string(::geteuid());
+        if (chosen != nullptr || parent.empty() || own.size() > kPathMax) {
+            continue;
+        }
+        (void)::mkdir(own.c_str(), S_IRWXU);
+        if (struct stat found{}; ::lstat(own.c_str(), &found) == 0 && found.st_uid == ::geteuid() &&
+                                 runtime_dir_obstacle(own) == 0) {
+            (void)::setenv("RUNTIME_DIRECTORY", own.c_str(), 0);
+            return own;
+        }
     }
+    return fail(ErrorCode::kGeneric, "DPDK cannot make its runtime folder in " + usual +
+                                         "/dpdk: " + std::generic_category().message(reason) +
+                                         "; set RUNTIME_DIRECTORY to a folder that this user may write");
 }
 // NOLINTEND(concurrency-mt-unsafe)
 

@@ -7,6 +7,9 @@
 #pragma once
 
 #include <filesystem>
+#include <string>
+
+#include "fulmar/result.h"
 
 namespace fulmar::pmd_glue {
 
@@ -24,8 +27,10 @@ class RuntimeDir {
     int fd_ = -1;
 };
 
-/// Users without a runtime folder all get /tmp/dpdk, which only the first of them may enter. This names
-/// another place then, by a variable of the process. Call it before DPDK starts.
-void avoid_other_users_runtime_dir();
+/// DPDK cannot write its usual folder on a read-only root, or if another user has made /tmp/dpdk first. This
+/// then names a folder of the user's own in /tmp, `spare` or /dev/shm, by a variable of the process, and
+/// returns it. Otherwise it returns an empty text. Call it before DPDK starts.
+/// errors: kGeneric, no folder can be written.
+[[nodiscard]] Result<std::string> choose_runtime_dir(const std::string& spare);
 
 }  // namespace fulmar::pmd_glue

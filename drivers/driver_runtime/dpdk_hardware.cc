@@ -1,4 +1,6 @@
+#include <filesystem>
 #include <sstream>
+#include <system_error>
 #include <utility>
 
 #include "drivers/driver_runtime/driver_telemetry.h"
@@ -50,6 +52,10 @@ Status start_devices(
     const std::vector<config::PortSpec>& specs, const DriverSettings& settings, OpenPorts& out) {
     pmd_glue::EalOptions options;
     options.hugepages = settings.hugepages;
+    std::error_code ignored;
+    // The path ends with a slash, so that the first parent is the driver's directory itself.
+    options.spare_folder =
+        std::filesystem::absolute(settings.dir + "/", ignored).lexically_normal().parent_path().parent_path();
     for (const config::PortSpec& spec : specs) {
         for (const std::string& card : spec.pci_devices()) {
             options.pci_devices.push_back(card);
