@@ -317,7 +317,7 @@ void add_timeouts(SettingTable& table, DriverSettings& s) {
         "A receiver that is silent for this long no longer holds a group back.");
     table.add({"reresolution-check-interval", "aeron.driver.reresolution.check.interval"},
         s.reresolution_check_interval, Time{milliseconds(10), kVeryLong},
-        "How often names of silent endpoints are looked up again.");
+        "How often the driver looks for names to look up again: those of silent peers after 5 s, and all others every 10 s.");
 }
 
 void add_losses(SettingTable& table, DriverSettings& s) {

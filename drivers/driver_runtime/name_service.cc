@@ -166,23 +166,23 @@ Result<port::IpAddress> NameService::resolve(const std::string& host) {
     return told ? *told : others_.resolve(host);
 }
 
-std::optional<Result<port::IpAddress>> NameService::ask(const std::string& host) {
+std::optional<Result<port::Addresses>> NameService::ask(const std::string& host) {
     const auto told = find(host);
-    return told ? *told : others_.ask(host);
+    return told ? Result<port::Addresses>(port::Addresses{*told}) : others_.ask(host);
 }
 
 bool NameService::look_up(Bootstrap& neighbour, Instant now) {
     const auto named = split_host_and_port(neighbour.text);
-    std::optional<Result<port::IpAddress>> found;
+    std::optional<Result<port::Addresses>> found;
     if (!named) {
         found = Unexpected{named.error()};
     } else if (const auto literal = port::parse_ip(named->host)) {
-        found = *literal;
+        found = port::Addresses{*literal};
     } else if (found = hosts_.ask(named->host); !found) {
         return true;
     }
     neighbour.look_up_at = now + settings_.look_up_interval;
-    neighbour.endpoint = *found ? port::Endpoint{**found, named->port} : port::Endpoint{};
+    neighbour.endpoint = *found ? port::Endpoint{(*found)->front(), named->port} : port::Endpoint{};
     write_own_label(
         counter_metadata_, neighbour.counter.id(), bootstrap_label(neighbour.text, neighbour.endpoint));
     if (!*found && !std::exchange(neighbour.is_reported, true) && on_notice_) {

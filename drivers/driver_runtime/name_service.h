@@ -43,7 +43,7 @@ class NameService final : public port::Resolver {
     [[nodiscard]] std::string description() const;
 
     [[nodiscard]] Result<port::IpAddress> resolve(const std::string& host) override;
-    [[nodiscard]] std::optional<Result<port::IpAddress>> ask(const std::string& host) override;
+    [[nodiscard]] std::optional<Result<port::Addresses>> ask(const std::string& host) override;
     [[nodiscard]] Result<port::IpAddress> find_interface(const port::InterfaceQuery& query) override {
         return others_.find_interface(query);
     }

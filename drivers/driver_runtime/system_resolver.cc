@@ -31,7 +31,8 @@ port::IpAddress address_of(const addrinfo& info) {
 /// a host's clients ask for at a time.
 constexpr std::size_t kLookUpsMax = 64;
 
-Result<port::IpAddress> look_up(const std::string& host) {
+/// IPv4 addresses come first.
+Result<port::Addresses> look_up(const std::string& host) {
     addrinfo hints{};
     hints.ai_family = AF_UNSPEC;
     hints.ai_socktype = SOCK_DGRAM;
@@ -42,25 +43,24 @@ Result<port::IpAddress> look_up(const std::string& host) {
         return fail(
             ErrorCode::kUnknownHost, "Unable to resolve host '" + host + "': " + ::gai_strerror(code));
     }
-    const addrinfo* found = nullptr;
-    for (const addrinfo* info = list; info != nullptr; info = info->ai_next) {
-        if (info->ai_family == AF_INET) {
-            return address_of(*info);
-        }
-        if (info->ai_family == AF_INET6 && found == nullptr) {
-            found = info;
+    port::Addresses found;
+    for (const int family : {AF_INET, AF_INET6}) {
+        for (const addrinfo* info = list; info != nullptr; info = info->ai_next) {
+            if (info->ai_family == family) {
+                found.push_back(address_of(*info));
+            }
         }
     }
-    if (found == nullptr) {
+    if (found.empty()) {
         return fail(ErrorCode::kUnknownHost, "'" + host + "' has neither an IPv4 nor an IPv6 address");
     }
-    return address_of(*found);
+    return found;
 }
 
 }  // namespace
 
 struct SystemResolver::LookUps {
-    using Answer = std::optional<Result<port::IpAddress>>;
+    using Answer = std::optional<Result<port::Addresses>>;
 
     std::mutex mutex;
     std::map<std::string, Answer> answers;  ///< by host; nothing while its thread runs
@@ -76,10 +76,11 @@ SystemResolver::SystemResolver() : look_ups_(std::make_shared<LookUps>()) {}
 SystemResolver::~SystemResolver() = default;
 
 Result<port::IpAddress> SystemResolver::resolve(const std::string& host) {
-    return look_up(host);
+    FULMAR_TRY(found, look_up(host));
+    return found.front();
 }
 
-std::optional<Result<port::IpAddress>> SystemResolver::ask(const std::string& host) {
+std::optional<Result<port::Addresses>> SystemResolver::ask(const std::string& host) {
     const std::lock_guard lock(look_ups_->mutex);
     auto& answers = look_ups_->answers;
     if (const auto known = answers.find(host); known != answers.end()) {

@@ -15,9 +15,9 @@ class SystemResolver final : public port::Resolver {
 
     /// The first IPv4 address, else the first IPv6 one. threads: any.
     [[nodiscard]] Result<port::IpAddress> resolve(const std::string& host) override;
-    /// The same by a thread that ends with the look-up. At most 64 run at a time; a further host waits its
+    /// Looks on a thread that ends with the look-up. At most 64 run at a time; a further host waits its
     /// turn.
-    [[nodiscard]] std::optional<Result<port::IpAddress>> ask(const std::string& host) override;
+    [[nodiscard]] std::optional<Result<port::Addresses>> ask(const std::string& host) override;
     [[nodiscard]] Result<port::IpAddress> find_interface(const port::InterfaceQuery& query) override;
 
   private:

@@ -78,10 +78,10 @@ Result<port::IpAddress> TableResolver::resolve(const std::string& host) {
     return others_.resolve(chosen);
 }
 
-std::optional<Result<port::IpAddress>> TableResolver::ask(const std::string& host) {
+std::optional<Result<port::Addresses>> TableResolver::ask(const std::string& host) {
     const auto chosen = host_of(host);
     if (!chosen) {
-        return Result<port::IpAddress>(Unexpected{chosen.error()});
+        return Result<port::Addresses>(Unexpected{chosen.error()});
     }
     return others_.ask(*chosen);
 }

@@ -41,7 +41,7 @@ class TableResolver final : public port::Resolver {
     void add_counters(observe::CountersManager& counters, std::int64_t now_ms);
 
     [[nodiscard]] Result<port::IpAddress> resolve(const std::string& host) override;
-    [[nodiscard]] std::optional<Result<port::IpAddress>> ask(const std::string& host) override;
+    [[nodiscard]] std::optional<Result<port::Addresses>> ask(const std::string& host) override;
     [[nodiscard]] Result<port::IpAddress> find_interface(const port::InterfaceQuery& query) override {
         return others_.find_interface(query);
     }

@@ -8,6 +8,7 @@
 namespace fulmar::agent {
 
 void NamedAddress::look_up(ConductorServices& services) {
+    is_check_ = false;
     if (task_id_ != 0) {
         return;
     }
@@ -24,13 +25,25 @@ void NamedAddress::look_up_if_silent(ConductorServices& services, Instant now, I
     silent_since_ = std::max(silent_since_, heard);
     if (now - silent_since_ >= kSilence) {
         silent_since_ = now;
+        check_at_ = now + kCheckInterval;
         look_up(services);
+    }
+    check_if_due(services, now);
+}
+
+void NamedAddress::check(ConductorServices& services, Instant now) {
+    if (std::exchange(check_at_, now + kCheckInterval) != Instant{} && task_id_ == 0) {
+        look_up(services);
+        is_check_ = true;
     }
 }
 
 bool NamedAddress::take_answer(ConductorServices& services, const ResourceTask& task, std::string_view key) {
     const std::string name = std::string(key) + "=" + name_.text();
     task_id_ = 0;
+    if (is_check_ && (task.error || std::ranges::count(task.addresses, address_.ip) > 0)) {
+        return false;
+    }
     if (task.error) {
         // One that is asked for when the driver closes has done nothing wrong.
         if (task.error->code != ErrorCode::kResourceTemporarilyUnavailable) {

@@ -1,5 +1,6 @@
 /// An address that a channel gives by a host's name. Once nobody answers there, the name is looked up again:
-/// whoever it belongs to may have come back elsewhere. So is a name that nobody knows yet.
+/// whoever it belongs to may have come back elsewhere. So is a name that nobody knows yet. While somebody
+/// answers, the name is checked at a slower pace, because its address may have passed to another host.
 /// threads: the conductor.
 #pragma once
 
@@ -20,12 +21,16 @@ class NamedAddress {
     /// So long nothing is heard before the name is looked up again, and again after a look-up in vain.
     /// source: Aeron.
     static constexpr Duration kSilence = seconds(5);
+    static constexpr Duration kCheckInterval = seconds(10);
 
     NamedAddress() = default;
     /// `address` is what the name means now, `port` what reaches it. A name that nobody knows has an address
     /// without a host, like 0.0.0.0.
     NamedAddress(config::HostPort name, const port::Endpoint& address, const port::PacketPort* port)
-        : name_(std::move(name)), address_(address), port_(port) {}
+        : name_(std::move(name)),
+          address_(address),
+          port_(port),
+          check_at_(may_move() ? Instant{} : Instant::never()) {}
 
     [[nodiscard]] const config::HostPort& name() const { return name_; }
     [[nodiscard]] const port::Endpoint& address() const { return address_; }
@@ -35,8 +40,14 @@ class NamedAddress {
 
     /// Nothing happens while it is being looked up.
     void look_up(ConductorServices& services);
-    /// The same if nothing was heard for long; `heard` is the last time.
+    /// The same if nothing was heard for long; `heard` is the last time. Otherwise it is check_if_due().
     void look_up_if_silent(ConductorServices& services, Instant now, Instant heard);
+    /// A check keeps the address while it is among the name's answers, and while the name has none.
+    void check_if_due(ConductorServices& services, Instant now) {
+        if (now >= check_at_) {
+            check(services, now);
+        }
+    }
     [[nodiscard]] bool awaits(const ResourceTask& task) const { return task_id_ == task.id; }
     /// True when the name means another address, which its port reaches. Errors say which `key` of the
     /// channel gives the name.
@@ -44,11 +55,15 @@ class NamedAddress {
         ConductorServices& services, const ResourceTask& task, std::string_view key);
 
   private:
+    void check(ConductorServices& services, Instant now);
+
     config::HostPort name_;
     port::Endpoint address_;
     const port::PacketPort* port_ = nullptr;
-    std::uint64_t task_id_ = 0;  ///< 0: it is not being looked up
-    Instant silent_since_;       ///< at the latest; 0: not watched yet
+    std::uint64_t task_id_ = 0;            ///< 0: it is not being looked up
+    Instant silent_since_;                 ///< at the latest; 0: not watched yet
+    Instant check_at_ = Instant::never();  ///< 0: not watched yet
+    bool is_check_ = false;                ///< The look-up is of an address that answers.
 };
 
 /// A peer's name means another address: channels that give the name from here on share the endpoint.

@@ -10,9 +10,10 @@ namespace fulmar::agent {
 
 namespace {
 
-void take_answer(const Result<port::IpAddress>& found, ResourceTask& task) {
+void take_answer(const Result<port::Addresses>& found, ResourceTask& task) {
     if (found) {
-        task.address = *found;
+        task.address = found->front();
+        task.addresses = *found;
     } else {
         task.error = found.error();
     }
@@ -60,7 +61,7 @@ void drop_file_name(std::string& message, const std::string& path) {
 void delete_file(port::MemoryMap& memory, ResourceTask& task) {
     task.mapping.reset();
     auto removed = memory.remove(task.path);
-    if (!removed) {
+    if (!removed && memory.exists(task.path)) {
         task.error = std::move(removed).error();
     }
 }
@@ -175,9 +176,9 @@ void Resource::execute(ResourceTask& task) {
     }
 }
 
-std::optional<Result<port::IpAddress>> Resource::look_up(const std::string& host, Instant asked) {
+std::optional<Result<port::Addresses>> Resource::look_up(const std::string& host, Instant asked) {
     if (const auto literal = port::parse_ip(host)) {
-        return *literal;
+        return port::Addresses{*literal};
     }
     if (context_.resolver == nullptr) {
         return fail(ErrorCode::kUnknownHost, "cannot resolve '" + host + "': no resolver");

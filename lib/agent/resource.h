@@ -40,7 +40,7 @@ struct FirstPages {
 /// A request on its way out, the same object with its outcome on the way back.
 struct ResourceTask {
     enum class Kind : std::uint8_t {
-        kResolve,        ///< host -> address
+        kResolve,        ///< host -> address, addresses
         kFindInterface,  ///< interface -> address
         kOpenBinding,    ///< port, bind -> binding
         kCloseBinding,   ///< binding
@@ -57,6 +57,7 @@ struct ResourceTask {
     Instant asked;  ///< when the resource agent began to look for the host
     port::InterfaceQuery interface;
     port::IpAddress address;
+    port::Addresses addresses;  ///< all that the host has
 
     port::PacketPort* port = nullptr;
     port::BindRequest bind;
@@ -115,7 +116,7 @@ class Resource {
     void take(std::unique_ptr<ResourceTask> task);
     void execute(ResourceTask& task);
     /// Measures from `asked` until there is an answer.
-    [[nodiscard]] std::optional<Result<port::IpAddress>> look_up(const std::string& host, Instant asked);
+    [[nodiscard]] std::optional<Result<port::Addresses>> look_up(const std::string& host, Instant asked);
     int ask_again();
     void hand_over(std::unique_ptr<ResourceTask> task);
     int take_back_files();

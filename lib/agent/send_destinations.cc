@@ -189,6 +189,8 @@ void SendDestinations::look_up_silent(Instant now) {
         } else if (destination.is_silent) {
             destination.is_silent = false;
             destination.address.look_up(services_);
+        } else {
+            destination.address.check_if_due(services_, now);
         }
     });
 }

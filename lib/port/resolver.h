@@ -3,6 +3,7 @@
 
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "fulmar/result.h"
 #include "port/endpoint.h"
@@ -17,6 +18,9 @@ struct InterfaceQuery {
     bool for_multicast = false;
 };
 
+/// All that a name means. It is never empty, and the first is the one to use.
+using Addresses = std::vector<IpAddress>;
+
 /// threads: one, the resource agent.
 class Resolver {
   public:
@@ -24,9 +28,10 @@ class Resolver {
     /// May block. Literal addresses are answered as well.
     /// errors: kUnknownHost with the name and the reason.
     [[nodiscard]] virtual Result<IpAddress> resolve(const std::string& host) = 0;
-    /// The same without waiting. Nothing: the answer is on its way, ask again.
-    [[nodiscard]] virtual std::optional<Result<IpAddress>> ask(const std::string& host) {
-        return resolve(host);
+    /// Returns all the host's addresses without waiting. Nothing: the answer is on its way, ask again.
+    [[nodiscard]] virtual std::optional<Result<Addresses>> ask(const std::string& host) {
+        FULMAR_TRY(address, resolve(host));
+        return Addresses{address};
     }
     /// The host's address on the interface.
     /// errors: kInvalidChannel naming what was looked for.

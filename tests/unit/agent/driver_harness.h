@@ -59,6 +59,13 @@ class FakeResolver final : public port::Resolver {
         }
         return fail(ErrorCode::kUnknownHost, "unknown host " + host);
     }
+    [[nodiscard]] std::optional<Result<port::Addresses>> ask(const std::string& host) override {
+        auto found = Resolver::ask(host);
+        if (*found) {
+            (*found)->insert((*found)->end(), further.begin(), further.end());
+        }
+        return found;
+    }
     [[nodiscard]] Result<port::IpAddress> find_interface(const port::InterfaceQuery& query) override {
         if (query.name == "first") {
             return first;
@@ -67,6 +74,7 @@ class FakeResolver final : public port::Resolver {
     }
     port::IpAddress first = port::IpAddress::v4(10, 77, 0, 1);
     port::IpAddress second = port::IpAddress::v4(10, 77, 0, 2);
+    port::Addresses further;  ///< of the name
 };
 
 inline DriverOptions small_options(const std::string& dir) {

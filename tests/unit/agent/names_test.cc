@@ -24,12 +24,12 @@ TEST_CASE("agent: a publication finds its receiver under another address") {
     cast.publish(named_endpoint);
     cast.second.await_image(cast.all());
     cast.run(seconds(20));
-    CHECK(moves(*cast.sending) == 0);  // It answers: nobody looks.
+    CHECK(moves(*cast.sending) == 0);
 
     cast.second.client.remove(layout::CommandType::kRemoveSubscription, subscription);
     cast.world.resolver.second = host(3);
     cast.third.subscribe("aeron:udp?endpoint=10.77.0.3:40123");
-    cast.run(seconds(20));  // The image at the old address answers until it ends.
+    cast.run(seconds(20));
     cast.third.await_image(cast.all());
     CHECK(moves(*cast.sending) == 1);
     cast.run(seconds(2));  // The receiver's first status message is on its way.
@@ -42,6 +42,44 @@ TEST_CASE("agent: a publication finds its receiver under another address") {
     cast.publisher.add_publication(named_endpoint, kStream + 1);
     (void)cast.publisher.await_publication();
     CHECK(cast.sending->conductor().endpoint_count() == 1);
+}
+
+TEST_CASE("agent: a name is followed while its old address answers, once that is none of its addresses") {
+    for (const bool is_destination : {false, true}) {
+        CAPTURE(is_destination);
+        Cast cast;
+        cast.second.subscribe("aeron:udp?endpoint=10.77.0.2:40123");
+        cast.third.subscribe("aeron:udp?endpoint=10.77.0.3:40123");
+        cast.publish(is_destination ? kManual : named_endpoint);
+        if (is_destination) {
+            cast.add(named_endpoint);
+        }
+        cast.second.await_image(cast.all());
+
+        cast.world.resolver.second = {};
+        cast.run(seconds(12));
+        CHECK(cast.sending->system_counters()[layout::SystemCounter::kErrors].get_relaxed() == 0);
+        cast.world.resolver.second = host(3);
+        cast.world.resolver.further = {host(2)};
+        cast.run(seconds(12));
+        CHECK(moves(*cast.sending) == 0);
+
+        cast.world.resolver.further = {};
+        cast.run(seconds(12));
+        CHECK(moves(*cast.sending) == 1);
+        cast.third.await_image(cast.all());
+    }
+}
+
+TEST_CASE("agent: a subscription follows its control address's name while the old address sends") {
+    Cast cast;
+    cast.world.resolver.second = host(1);
+    cast.publish("aeron:udp?control-mode=dynamic|control=10.77.0.1:40200");
+    cast.third.subscribe(named_control);
+    cast.third.await_image(cast.all());
+    cast.world.resolver.second = host(2);
+    cast.run(seconds(12));
+    CHECK(moves(*cast.third.driver) == 1);
 }
 
 TEST_CASE("agent: a publication takes a destination whose name nobody knows yet") {

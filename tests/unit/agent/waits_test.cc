@@ -18,9 +18,9 @@ const std::string named_channel = "aeron:udp?endpoint=second.test:40123";
 class SlowResolver final : public port::Resolver {
   public:
     [[nodiscard]] Result<port::IpAddress> resolve(const std::string&) override { return kSecond; }
-    [[nodiscard]] std::optional<Result<port::IpAddress>> ask(const std::string&) override {
+    [[nodiscard]] std::optional<Result<port::Addresses>> ask(const std::string&) override {
         ++questions;
-        return answers ? std::optional(Result<port::IpAddress>(kSecond)) : std::nullopt;
+        return answers ? std::optional(Result<port::Addresses>(port::Addresses{kSecond})) : std::nullopt;
     }
     [[nodiscard]] Result<port::IpAddress> find_interface(const port::InterfaceQuery&) override {
         return fail(ErrorCode::kInvalidChannel, "no interface");
