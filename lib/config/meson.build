@@ -15,7 +15,7 @@ toml_keys_lib = static_library('fulmar_toml_keys', 'toml_keys.cc',
     build_by_default: not is_part)
 toml_keys_dep = declare_dependency(link_with: toml_keys_lib, dependencies: config_dep)
 if with_drivers
-    settings_lib = static_library('fulmar_settings', 'property_lines.cc', 'settings_loader.cc',
+    settings_lib = static_library('fulmar_settings', 'property_lines.cc', 'settings_loader.cc', 'variables.cc',
         include_directories: lib_inc,
         dependencies: config_dep,
         override_options: lightly_optimized,

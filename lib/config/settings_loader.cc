@@ -7,6 +7,7 @@
 #include "base/text_encoding.h"
 #include "config/property_lines.h"
 #include "config/text.h"
+#include "config/variables.h"
 
 namespace fulmar::config {
 namespace {
@@ -295,6 +296,9 @@ bool SettingsLoader::give_map_variable(
 }
 
 Status SettingsLoader::apply_variable(std::string_view name, std::string_view value) {
+    if (is_service_link(name, value)) {
+        return Done{};
+    }
     const std::string where = "env " + shortened(name);
     const bool is_aerons = name.starts_with("AERON_");
     if (const SettingRow* row = is_aerons ? table_.find_property(name) : find_own_variable(name)) {

@@ -4,6 +4,7 @@
 #include <doctest/doctest.h>
 
 #include "config/settings_loader.h"
+#include "config/variables.h"
 
 using namespace fulmar;
 using namespace fulmar::config;
@@ -190,6 +191,35 @@ TEST_CASE("config: our own unknown keys are refused with the nearest known one")
     Loading lenient({.environment_is_strict = false});
     CHECK(apply_env(lenient.loader, "FULMAR_PROT=/x").has_value());
     CHECK(lenient.loader.unused() == std::vector<std::string>{"FULMAR_PROT (env)"});
+}
+
+TEST_CASE("config: the variables that Kubernetes makes for a Service are no settings") {
+    Loading loading;
+    for (const char* link : {"FULMAR_PORT=tcp://10.96.0.7:9464", "FULMAR_PORT=udp://[fd00::7]:20000",
+             "FULMAR_SERVICE_HOST=10.96.0.7", "FULMAR_SERVICE_PORT=9464",
+             "FULMAR_SERVICE_PORT_LIVE_PAGE=9464", "FULMAR_PORT_9464_TCP=tcp://10.96.0.7:9464",
+             "FULMAR_PORT_9464_TCP_PROTO=tcp", "FULMAR_PORT_9464_UDP_PORT=9464",
+             "FULMAR_PORT_9464_SCTP_ADDR=10.96.0.7", "FULMAR_METRICS_PORT=tcp://10.96.0.7:9464",
+             "FULMAR_0_PORT_80_TCP_ADDR=10.96.0.7", "AERON_SERVICE_HOST=10.96.0.7"}) {
+        CAPTURE(link);
+        CHECK(apply_env(loading.loader, link).has_value());
+    }
+    CHECK(loading.loader.origin("port").layer == SettingLayer::kDefault);
+    CHECK(loading.loader.unused().empty());
+    for (const char* mistake : {"FULMAR_PORT_9464=1", "FULMAR_PORT_X_TCP=1", "FULMAR_SERVICE_PORT=udp"}) {
+        CAPTURE(mistake);
+        CHECK_FALSE(apply_env(loading.loader, mistake).has_value());
+    }
+}
+
+TEST_CASE("config: a late error names the variables whose values it quotes") {
+    const char* environment[] = {
+        "FULMAR_PORT=bogus", "AERON_DIR=/run/a", "FULMAR_NODE_ID=0", "OTHER=bogus", "FULMAR_", nullptr};
+    CHECK(with_variables("port 'bogus' of 0", environment) == "port 'bogus' of 0 (see env FULMAR_PORT)");
+    CHECK(with_variables("no /run/a/cnc.dat", environment) == "no /run/a/cnc.dat (see env AERON_DIR)");
+    for (const char* line : {"env FULMAR_PORT: bogus", "no /run/ab", "port 'bogus-2'"}) {
+        CHECK(with_variables(line, environment) == line);
+    }
 }
 
 TEST_CASE("config: Aeron's names that a program does not use are kept and told once") {
