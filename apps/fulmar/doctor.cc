@@ -2,11 +2,13 @@
 #include <cstdlib>
 #include <fmt/format.h>
 #include <fmt/ranges.h>
+#include <linux/magic.h>
 #include <memory>
 #include <nlohmann/json.hpp>
 #include <set>
 #include <sys/resource.h>
 #include <sys/statvfs.h>
+#include <sys/vfs.h>
 #include <unistd.h>
 
 #include "apps/fulmar/cluster_option.h"
@@ -69,6 +71,11 @@ class Findings {
 };
 
 void check_shared_memory(Findings& findings, const std::string& driver_dir) {
+    // The pages count against the driver's limit, if one runs.
+    const auto view = watch::DriverView::open(driver_dir);
+    const std::int64_t age = view ? view->heartbeat_age_ms() : -1;
+    const auto driver =
+        age >= 0 && age <= watch::kDriverSilenceMax ? std::optional(view->cnc().pid()) : std::nullopt;
     const std::string parent = std::filesystem::path(driver_dir).parent_path();
     std::string place = driver_dir;
     struct statvfs info {};
@@ -82,7 +89,20 @@ void check_shared_memory(Findings& findings, const std::string& driver_dir) {
     }
     const double free_mib =
         static_cast<double>(info.f_bavail) * static_cast<double>(info.f_frsize) / (1 << 20);
-    const bool enough = free_mib >= 512;
+    constexpr double kEnoughMib = 512;
+    struct statfs kind {};
+    const bool is_tmpfs = statfs(place.c_str(), &kind) == 0 && kind.f_type == TMPFS_MAGIC;
+    if (const auto limited = is_tmpfs ? drivers::Cgroups(driver).memory_room() : std::nullopt;
+        limited && static_cast<double>(limited->room >> 20) < free_mib) {
+        const bool has_room = static_cast<double>(limited->room >> 20) >= kEnoughMib;
+        findings.add(has_room ? Health::kOk : Health::kNote, "shared memory",
+            fmt::format("{} MiB free in {}, because cgroup {} has a memory limit of {} MiB{}",
+                limited->room >> 20, place, limited->group, limited->limit >> 20,
+                has_room ? ""
+                         : "; enough for small terms, --term-buffer-length 1m; for more: raise that limit"));
+        return;
+    }
+    const bool enough = free_mib >= kEnoughMib;
     findings.add(enough ? Health::kOk : Health::kNote, "shared memory",
         fmt::format("{:.0f} MiB free in {}{}", free_mib, place,
             enough

@@ -5,7 +5,6 @@
 #include <climits>
 #include <fmt/format.h>
 #include <fstream>
-#include <map>
 #include <memory>
 #include <mntent.h>
 #include <system_error>
@@ -17,59 +16,6 @@ namespace {
 
 /// With this share stolen, the delays show in a p99.
 constexpr double kStolenPercentMax = 1;
-
-struct ProcessorGroup {
-    std::filesystem::path hierarchy;  ///< where it is mounted
-    std::filesystem::path name;
-};
-
-/// Version 1 of cgroups names the controller. Version 2 has it only if version 1 does not.
-std::optional<ProcessorGroup> processor_group(const std::filesystem::path& table) {
-    std::optional<ProcessorGroup> unified;
-    std::ifstream file(table);
-    std::string number;
-    std::string controllers;
-    std::string name;
-    while (
-        std::getline(file, number, ':') && std::getline(file, controllers, ':') && std::getline(file, name)) {
-        if (("," + controllers + ",").find(",cpu,") != std::string::npos) {
-            return ProcessorGroup{"sys/fs/cgroup/cpu", name};
-        }
-        if (controllers.empty()) {
-            unified = ProcessorGroup{"sys/fs/cgroup", name};
-        }
-    }
-    return unified;
-}
-
-/// Nothing: this group has no quota.
-std::optional<HostFinding> quota_of(const std::filesystem::path& folder, const std::filesystem::path& name) {
-    // Without a quota, version 2 says "max" and version 1 says -1.
-    double quota = 0;
-    double period = 0;
-    if (!(std::ifstream(folder / "cpu.max") >> quota >> period)) {
-        std::ifstream(folder / "cpu.cfs_quota_us") >> quota;
-        std::ifstream(folder / "cpu.cfs_period_us") >> period;
-    }
-    if (quota <= 0 || period <= 0) {
-        return std::nullopt;
-    }
-    std::map<std::string, std::int64_t> counts;
-    std::ifstream file(folder / "cpu.stat");
-    for (std::string key; file >> key;) {
-        file >> counts[key];
-    }
-    const std::string has =
-        fmt::format("cgroup {} has a quota of {:.0f} % of a processor", name.string(), 100 * quota / period);
-    if (counts["nr_throttled"] == 0) {
-        return HostFinding{true, has + ", and has not been throttled"};
-    }
-    return HostFinding{false,
-        fmt::format(
-            "{}, and was throttled in {} of {} periods, which pauses all its threads: remove the quota "
-            "(CPUQuota=, or the container's limit), and give it processors of its own instead",
-            has, counts["nr_throttled"], counts["nr_periods"])};
-}
 
 }  // namespace
 
@@ -100,25 +46,26 @@ std::optional<HostFinding> HostCheck::stolen_time() const {
 }
 
 std::optional<HostFinding> HostCheck::throttling() const {
-    const auto group = processor_group(process_ / "cgroup");
-    if (!group) {
+    const auto groups = cgroups_.groups("cpu");
+    if (groups.empty()) {
         return std::nullopt;
     }
-    // The quota of each group above binds too. A container may see its own group as the topmost.
-    std::optional<HostFinding> nearest;
-    for (std::filesystem::path name = group->name;; name = name.parent_path()) {
-        auto found = quota_of(root_ / group->hierarchy / name.relative_path(), name);
-        if (found && !found->is_ok) {
-            return found;
-        }
-        if (!nearest) {
-            nearest = std::move(found);
-        }
-        if (!name.has_relative_path()) {
-            return nearest.value_or(
-                HostFinding{true, "cgroup " + group->name.string() + " has no processor quota"});
+    const auto has = [](const drivers::ProcessorQuota& quota) {
+        return fmt::format(
+            "cgroup {} has a quota of {:.0f} % of a processor", quota.group, 100 * quota.processors);
+    };
+    const auto quotas = cgroups_.processor_quotas();
+    for (const drivers::ProcessorQuota& quota : quotas) {
+        if (quota.throttled > 0) {
+            return HostFinding{false,
+                fmt::format(
+                    "{}, and was throttled in {} of {} periods, which pauses all its threads: remove the quota "
+                    "(CPUQuota=, or the container's limit), and give it processors of its own instead",
+                    has(quota), quota.throttled, quota.periods)};
         }
     }
+    return HostFinding{true, quotas.empty() ? "cgroup " + groups.front().name + " has no processor quota"
+                                            : has(quotas.front()) + ", and has not been throttled"};
 }
 
 std::optional<HostFinding> HostCheck::file_system(const std::filesystem::path& directory) const {

@@ -10,6 +10,8 @@
 #include <utility>
 #include <vector>
 
+#include "drivers/memory_map/cgroups.h"
+
 namespace fulmar::cli {
 
 struct HostFinding {
@@ -21,7 +23,9 @@ class HostCheck {
   public:
     /// pid: the process whose cgroup and files count, or else this one. root: has proc/ and sys/.
     explicit HostCheck(std::optional<std::int64_t> pid, std::filesystem::path root = "/")
-        : root_(std::move(root)), process_(root_ / "proc" / (pid ? std::to_string(*pid) : "self")) {}
+        : root_(std::move(root)),
+          process_(root_ / "proc" / (pid ? std::to_string(*pid) : "self")),
+          cgroups_(pid, root_) {}
 
     /// Each of these gives nothing if the kernel does not tell.
     [[nodiscard]] std::optional<HostFinding> stolen_time() const;
@@ -35,6 +39,7 @@ class HostCheck {
   private:
     std::filesystem::path root_;
     std::filesystem::path process_;
+    drivers::Cgroups cgroups_;
 };
 
 }  // namespace fulmar::cli

@@ -14,6 +14,7 @@
 #include "config/port_spec.h"
 #include "config/settings_loader.h"
 #include "config/text.h"
+#include "config/variables.h"
 #include "drivers/client_runtime/lanes.h"
 #include "drivers/client_runtime/linked_driver.h"
 #include "drivers/driver_runtime/agent_runner.h"
@@ -27,6 +28,7 @@
 #include "drivers/driver_runtime/system_resolver.h"
 #include "drivers/driver_runtime/table_resolver.h"
 #include "drivers/driver_runtime/threading.h"
+#include "drivers/driver_runtime/throttle_watch.h"
 #include "drivers/driver_runtime/unused_settings.h"
 #include "drivers/memory_map/file_memory_map.h"
 #include "drivers/memory_map/system_clock.h"
@@ -34,6 +36,7 @@
 #include "drivers/secure_dir/secure_folder.h"
 #include "drivers/workers/worker_threads.h"
 #include "fulmar/client.h"
+#include "layout/shortage_counters.h"
 #include "net/fault_spec.h"
 #include "port/inherited_sign.h"
 
@@ -146,6 +149,8 @@ class RunningDriver final : public MediaDriver {
     std::unique_ptr<agent::DriverCore> lender_;        // the core after close(), while it must stay
     Hardware::Scope telemetry_;                        // none: no port is a device
     std::unique_ptr<port::LifeSigns> inherited_sign_;  // A forked child may take an inline driver over.
+    ThrottleWatch throttling_;
+    observe::Counter throttled_;
     ThreadingPlan plan_;
     std::vector<std::unique_ptr<AgentRunner>> runners_;  // those of the plan first
     std::string dir_;
@@ -212,7 +217,12 @@ Status RunningDriver::start(DriverSettings settings) {
         parts.notes.push_back(dir_ + " exists");
         describe({"WARNING: " + dir_ + " exists"});
     }
-    parts.add_counters = [this](observe::CountersManager& counters, std::int64_t now_ms) {
+    parts.add_counters = [this, has_threads](observe::CountersManager& counters, std::int64_t now_ms) {
+        if (has_threads) {
+            throttled_ = counters.allocate(
+                {layout::counter_type::kThrottled, {}, "Percent of periods throttled by a CPU quota", 0, -1},
+                now_ms);
+        }
         if (table_resolver_ != nullptr) {
             table_resolver_->add_counters(counters, now_ms);
         }
@@ -332,7 +342,12 @@ Status RunningDriver::start_resource_thread() {
     options.name = "fulmar-resource";
     options.idle = config::IdleStrategy::kWake;
     options.watch = watch_of({.resource = true});
-    return run(std::move(options), [this](Instant now) { return core_->poll_resource(now); });
+    return run(std::move(options), [this](Instant now) {
+        if (throttling_.is_due(now)) {
+            throttled_.set_release(throttling_.look(now));
+        }
+        return core_->poll_resource(now);
+    });
 }
 
 Status RunningDriver::start_threads() {
@@ -545,9 +560,14 @@ Result<std::unique_ptr<MediaDriver>> start_driver(
 
 Result<std::unique_ptr<MediaDriver>> start_driver(MediaDriverOptions options) {
     FULMAR_TRY(settings, load_settings(options));
-    return start_driver(std::move(settings),
+    auto driver = start_driver(std::move(settings),
         {std::move(options.on_error), std::move(options.on_terminate), std::move(options.on_notice)},
         options.has_resource_thread);
+    if (!driver) {
+        return fail(driver.error().code, config::with_variables(driver.error().message,
+                                             options.use_environment ? environ : secure_variables().data()));
+    }
+    return driver;
 }
 
 std::int64_t port_with(MediaDriver& driver, const port::IpAddress& address) {

@@ -1,11 +1,13 @@
 #include "drivers/memory_map/file_memory_map.h"
 
+#include <algorithm>
 #include <cerrno>
 #include <chrono>
 #include <cstdio>
 #include <fcntl.h>
 #include <filesystem>
 #include <linux/magic.h>
+#include <mutex>
 #include <optional>
 #include <pthread.h>
 #include <sys/file.h>
@@ -21,6 +23,7 @@
 #include "base/bytes.h"
 #include "base/owning_process.h"
 #include "drivers/files/descriptor.h"
+#include "drivers/memory_map/cgroups.h"
 #include "drivers/memory_map/mapped_files.h"
 #include "drivers/memory_map/system_wakeups.h"
 #include "drivers/memory_map/transparent_pages.h"
@@ -53,6 +56,16 @@ int take_space(int fd, std::int64_t offset, std::int64_t length) {
     return result == 0 ? 0 : errno;
 }
 
+/// A tmpfs charges its pages to the cgroup of whoever takes them. Beyond that group's limit no call fails,
+/// and the kernel kills a process instead.
+std::int64_t cgroup_room() {
+    const auto limited = Cgroups().memory_room();
+    return limited ? limited->room : INT64_MAX;
+}
+
+/// Under a memory limit one file at a time takes its space, so that two do not count on the same room.
+std::mutex limited_space_mutex;
+
 class FileMapping final : public port::Mapping {
   public:
     FileMapping(void* address, std::size_t length) : bytes_(static_cast<std::byte*>(address), length) {}
@@ -65,8 +78,9 @@ class FileMapping final : public port::Mapping {
         if (!growing_) {
             return Done{};
         }
-        const int error =
-            take_space(growing_->get(), part.data() - bytes_.data(), static_cast<std::int64_t>(part.size()));
+        const int error = is_limited_ && cgroup_room() < std::ssize(part)
+                              ? ENOSPC
+                              : take_space(growing_->get(), part.data() - bytes_.data(), std::ssize(part));
         if (error != 0) {
             return fail_errno("cannot reserve space for", path_, error);
         }
@@ -84,10 +98,11 @@ class FileMapping final : public port::Mapping {
         Mapping::map_pages(part);
     }
     /// From now on reserve() takes space in the file `fd`.
-    void grow(Descriptor fd, const std::string& path, bool maps_reserved) {
+    void grow(Descriptor fd, const std::string& path, bool maps_reserved, bool is_limited) {
         growing_.emplace(std::move(fd));
         path_ = path;
         maps_reserved_ = maps_reserved;
+        is_limited_ = is_limited;
     }
 
   private:
@@ -95,6 +110,7 @@ class FileMapping final : public port::Mapping {
     std::optional<Descriptor> growing_;
     std::string path_;  ///< of a growing file, for errors
     bool maps_reserved_ = false;
+    bool is_limited_ = false;  ///< by a cgroup, when the file was made
 };
 
 struct FileSystem {
@@ -197,7 +213,14 @@ Result<std::unique_ptr<port::Mapping>> FileMemoryMap::create_file(
         // What such file systems have instead writes, which is safe only while nobody else does.
         space = Space::kAtOnce;
     }
+    const bool is_limited = fs.in_memory && !fs.hugetlb && cgroup_room() != INT64_MAX;
     if (space == Space::kAtOnce) {
+        const auto alone =
+            is_limited ? std::unique_lock(limited_space_mutex) : std::unique_lock<std::mutex>();
+        if (is_limited && cgroup_room() < file_length) {
+            return drop_file(fail(ErrorCode::kStorageSpace,
+                "cannot reserve space for " + path + " within the memory limit of this process's cgroup"));
+        }
         if (options_.transparent_hugepages && fs.in_memory && !fs.hugetlb) {
             take_transparent_pages(fd.get(), static_cast<std::size_t>(file_length));
         }
@@ -218,7 +241,7 @@ Result<std::unique_ptr<port::Mapping>> FileMemoryMap::create_file(
         return drop_file(fail_errno("cannot examine", path, errno));
     }
     if (space == Space::kInParts) {
-        (*mapping)->grow(std::move(fd), path, populate);
+        (*mapping)->grow(std::move(fd), path, populate, is_limited);
     }
     return share_mapped(created, *std::move(mapping));
 }
@@ -301,7 +324,9 @@ std::int64_t FileMemoryMap::usable_space(const std::string& path) {
         const auto pool = free_huge_pages(fs.block_bytes);
         return (facts.f_blocks == 0 || blocks > pool ? pool : blocks) * fs.block_bytes;
     }
-    return blocks * static_cast<std::int64_t>(facts.f_frsize == 0 ? facts.f_bsize : facts.f_frsize);
+    const auto room =
+        blocks * static_cast<std::int64_t>(facts.f_frsize == 0 ? facts.f_bsize : facts.f_frsize);
+    return fs.in_memory ? std::min(room, cgroup_room()) : room;
 }
 
 /// The directory itself is locked, so no file tells of it, and whoever deletes the directory makes a new one.

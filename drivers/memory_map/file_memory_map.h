@@ -13,7 +13,8 @@ namespace fulmar::drivers {
 ///
 /// Beyond the port's contract: on hugetlbfs a created file is rounded up to whole pages, so `bytes()` may
 /// be longer than asked (see page_size). make_directory also makes parents and accepts an existing
-/// directory. usable_space looks at the nearest existing parent when `path` does not exist yet.
+/// directory. usable_space looks at the nearest existing parent when `path` does not exist yet. On a tmpfs,
+/// the memory limit of the process's cgroups bounds the space too.
 /// errors: a failed create leaves no file behind.
 class FileMemoryMap final : public port::MemoryMap {
   public:

@@ -1,5 +1,5 @@
 memory_map_lib = static_library('fulmar_memory_map',
-    'file_memory_map.cc', 'life_signs.cc', 'mapped_files.cc', 'system_blocker.cc',
+    'cgroups.cc', 'file_memory_map.cc', 'life_signs.cc', 'mapped_files.cc', 'system_blocker.cc',
     'system_wakeups.cc', 'transparent_pages.cc', 'user_path.cc',
     include_directories: [lib_inc, root_inc],
     dependencies: [port_dep, base_dep, threads_dep])

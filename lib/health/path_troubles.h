@@ -1,6 +1,6 @@
 /// Finds the troubles that a single counter of a driver shows: those of layout/path_counters.h, a port's
-/// address and neighbours, a shared core, and a failed reload. `top` and the status of a member on that
-/// driver use it.
+/// address and neighbours, a shared core, a CPU quota, and a failed reload. `top` and the status of a member
+/// on that driver use it.
 /// threads: pure functions.
 #pragma once
 
@@ -29,7 +29,7 @@ inline constexpr std::int32_t kNoRouterType = 7571;
            type == kPortAddressConflict || type == kReloadFailedType || type == kPeerLacksSpace ||
            type == kNoRouterType || type == kPortArpUnanswered || type == kPlacement ||
            type == kForeignPort || type == kRawOverrunPort || type == kRawDroppedPort ||
-           type == kRawMissedPort;
+           type == kRawMissedPort || type == kThrottled;
 }
 
 /// Returns nothing for a counter that is fine, or of another type.
@@ -45,6 +45,9 @@ inline constexpr std::int32_t kNoRouterType = 7571;
     }
     if (value > 0 && type == layout::counter_type::kSteadyLoss) {
         return Trouble{Kind::kLossyPath}.with("percent", value);
+    }
+    if (value > 0 && type == layout::counter_type::kThrottled) {
+        return Trouble{Kind::kThrottled}.with("percent", value);
     }
     for (const auto& [of, kind] : {std::pair{layout::counter_type::kForeignPort, Kind::kForeignDatagrams},
              {layout::counter_type::kRawOverrunPort, Kind::kRawOverrun},

@@ -10,7 +10,7 @@
 
 namespace fulmar::health {
 
-[[nodiscard]] inline std::string placement_text(const layout::Placement& of) {
+[[nodiscard]] inline std::string placement_text(const layout::Placement& of, bool is_throttled = false) {
     using enum layout::Placement::Network;
     const std::string network = of.network == kBypass          ? "kernel bypass"
                                 : of.network == kThroughKernel ? "DPDK through the kernel"
@@ -18,7 +18,10 @@ namespace fulmar::health {
     const std::string core = of.cpu < 0 ? "not pinned"
                                         : "pinned to " + std::string(of.shares_core ? "shared " : "") +
                                               "cpu " + std::to_string(of.cpu);
-    return network + ", " + core + (of.spins ? ", spinning" : ", not spinning");
+    return network + ", " + core +
+           (is_throttled  ? ", paused by a CPU quota"
+               : of.spins ? ", spinning"
+                          : ", not spinning");
 }
 
 /// party: such as `member` or `replica`. Returns an empty text if the placement is the fastest already.
@@ -41,9 +44,10 @@ namespace fulmar::health {
     return remedy.empty() ? "" : "faster with " + remedy;
 }
 
-[[nodiscard]] inline std::string placement_line(const layout::Placement& of, std::string_view party) {
+[[nodiscard]] inline std::string placement_line(
+    const layout::Placement& of, std::string_view party, bool is_throttled = false) {
     const std::string remedy = placement_remedy(of, party);
-    return placement_text(of) + (remedy.empty() ? "" : "; " + remedy);
+    return placement_text(of, is_throttled) + (remedy.empty() ? "" : "; " + remedy);
 }
 
 }  // namespace fulmar::health

@@ -201,6 +201,10 @@ constexpr auto kTable = std::to_array<KindRow>({
         "{its} Java container has caught an exception, so its service's state may differ from the others'",
         "see the container's output; then run <cluster snapshot --wait>, which takes the state of a member without "
         "an exception if there is one, and restart this member with its container"},
+    {Kind::kAuthenticatorSilent, "authenticator_silent", kCritical, kMember, "fulmar_troubles",
+        "FulmarTroubleLasts",
+        "{its} Java authenticator does not answer, so no client can log in while this member leads",
+        "see the container's output and its threads, and check that its main starts IpcAuthenticator"},
     {Kind::kServiceWaits, "service_waits", kWarning, kMember, "fulmar_troubles", "FulmarTroubleLasts",
         "{its} Java service waits while [[the client of session {session}|a client]] reads a long answer, so "
         "other clients wait too",
@@ -496,6 +500,9 @@ constexpr auto kTable = std::to_array<KindRow>({
     {Kind::kCoreShared, "core_shared", kWarning, kProcess, "fulmar_troubles", "FulmarTroubleLasts",
         "[[{party}|a program]] spins on a core[[ (cpu {cpu})]] on which another thread of Fulmar polls, so each delays the other",
         "give each a `cpu` on a core of its own; `lscpu -e` shows which processors share one"},
+    {Kind::kThrottled, "throttled", kWarning, kProcess, "fulmar_throttled_percent", "FulmarTroubleLasts",
+        "a CPU quota pauses all threads of [[member {at}|the driver]] in {percent} % of its periods, which delays messages",
+        "remove the quota (CPUQuota=, or the container's limit), or raise it above one processor for each thread that spins"},
     {Kind::kBondLinkLost, "bond_link_lost", kWarning, kProcess, "fulmar_troubles", "FulmarTroubleLasts",
         "its bond has lost a link",
         "check the cable and the switch of the link that the driver's output names"},
@@ -503,7 +510,7 @@ constexpr auto kTable = std::to_array<KindRow>({
         "[[member {subject}|the driver]] has no space for a stream's buffer[[ of {size}]] in "
         "[[{directory}|its shared memory]], so streams cannot start or go on"
         "[[{?leads}; it leads, so open gateways still work, but new ones cannot open]]",
-        "enlarge that file system (a container's --shm-size), or free some space in it"},
+        "enlarge that file system (a container's --shm-size) or the memory limit, or free some space"},
     {Kind::kPeerLacksSpace, "peer_lacks_space", kWarning, kProcess, "fulmar_troubles", "FulmarTroubleLasts",
         "a receiver's shared memory is full, so its programs get no new streams, and cannot follow a new leader",
         "[[{reason}|free some space on that machine]]"},

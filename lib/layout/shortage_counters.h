@@ -14,12 +14,15 @@ inline constexpr std::int32_t kSpaceLacking = 7195;
 inline constexpr std::int32_t kPeerLacksSpace = 7196;
 /// The port of a control address that has refused a receiver, because it has too many.
 inline constexpr std::int32_t kFullControlPort = 7197;
+/// The share of recent periods in which a processor quota has paused the driver's process. Only a driver with
+/// a thread for its resource agent has it.  units: percent
+inline constexpr std::int32_t kThrottled = 7198;
 }  // namespace counter_type
 
 /// In the label of kSpaceLacking, the directory of the log buffers follows this.
 inline constexpr std::string_view kSpaceLackingLabel = "Length of a buffer that has no space in ";
 inline constexpr std::string_view kSpaceRemedy =
-    "enlarge that file system (a container's --shm-size), or free some space in it";
+    "enlarge that file system (a container's --shm-size) or the memory limit, or free some space";
 
 /// Returns nothing for any other label.
 [[nodiscard]] constexpr std::string_view directory_in_label(std::string_view label) {

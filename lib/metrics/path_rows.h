@@ -32,6 +32,7 @@ struct PathRow {
         case health::Kind::kRawOverrun:
         case health::Kind::kRawMissed:
         case health::Kind::kRawDropped: return "plain UDP";
+        case health::Kind::kThrottled: return "CPU quota";
         case health::Kind::kPeerLacksSpace: return "receiver";
         case health::Kind::kAddressConflict:
         case health::Kind::kArpUnanswered: return "address";

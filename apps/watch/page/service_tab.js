@@ -44,9 +44,10 @@ const GATEWAYS = {title: 'Gateways', size: 50, ifEmpty: 'No gateway is known.', 
     NAME, STATE, column('Inputs', 'inputs'), column('Recipient', 'recipient', 'name'), PLACEMENT, count('Messages', 'messages'),
     count('Last index', 'last_index'), PROBLEM]};
 
-function placementText({bypasses_kernel, dpdk, cpu, shares_core, spins}) {
+function placementText({bypasses_kernel, dpdk, cpu, shares_core, spins, throttled}) {
     return [bypasses_kernel ? 'kernel bypass' : dpdk ? 'DPDK through the kernel' : 'kernel sockets',
-        cpu === null ? 'not pinned' : `${shares_core ? 'shared ' : ''}cpu ${cpu}`, ...(spins ? ['spinning'] : [])].join(', ');
+        cpu === null ? 'not pinned' : `${shares_core ? 'shared ' : ''}cpu ${cpu}`,
+        ...(throttled ? ['paused by a CPU quota'] : spins ? ['spinning'] : [])].join(', ');
 }
 
 function placed(kind, rows, partyOf) {

@@ -37,14 +37,24 @@ CallResult<std::vector<Party>> ask_for_parties(
     return parties;
 }
 
+void mark_throttled(std::vector<Party>& parties, const health::Troubles& troubles) {
+    for (const health::Trouble& trouble : troubles) {
+        const auto at = trouble.figures.find("at");
+        for (Party& party : parties) {
+            party.is_throttled |= trouble.kind == health::Kind::kThrottled && at != trouble.figures.end() &&
+                                  party.kind == "member" && party.name == at->second;
+        }
+    }
+}
+
 nlohmann::ordered_json parties_json(const std::vector<Party>& parties) {
     auto list = nlohmann::ordered_json::array();
-    for (const auto& [kind, name, placement] : parties) {
+    for (const auto& [kind, name, placement, is_throttled] : parties) {
         list.push_back({{"kind", kind}, {"name", name},
             {"bypasses_kernel", placement.network == layout::Placement::Network::kBypass},
             {"dpdk", placement.network != layout::Placement::Network::kSockets},
             {"cpu", placement.cpu < 0 ? nlohmann::ordered_json() : nlohmann::ordered_json(placement.cpu)},
-            {"shares_core", placement.shares_core}, {"spins", placement.spins},
+            {"shares_core", placement.shares_core}, {"spins", placement.spins}, {"throttled", is_throttled},
             {"remedy", health::placement_remedy(placement, kind)}});
     }
     return list;
@@ -62,8 +72,8 @@ std::vector<std::string> parties_lines(const std::vector<Party>& parties) {
         const Party first = left.front();
         std::vector<std::string> names;
         const std::size_t count = std::erase_if(left, [&](const Party& each) {
-            const bool is_alike =
-                each.kind == first.kind && each.placement.encoded() == first.placement.encoded();
+            const bool is_alike = each.kind == first.kind && each.is_throttled == first.is_throttled &&
+                                  each.placement.encoded() == first.placement.encoded();
             if (is_alike && names.size() < kNamesMax) {
                 names.push_back(each.name);
             }
@@ -71,7 +81,7 @@ std::vector<std::string> parties_lines(const std::vector<Party>& parties) {
         });
         lines.push_back(fmt::format("{}{} {}{}: {}", first.kind, count > 1 ? "s" : "", fmt::join(names, ", "),
             count > names.size() ? fmt::format(" and {} more", count - names.size()) : "",
-            health::placement_line(first.placement, first.kind)));
+            health::placement_line(first.placement, first.kind, first.is_throttled)));
     }
     return lines;
 }

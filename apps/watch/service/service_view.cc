@@ -139,6 +139,7 @@ std::optional<health::Trouble> address_conflict_in(const std::string& dir) {
 
 health::Verdict judge_service(ServiceView& view, const MemberStatus& member, const LocalMember* local) {
     health::Troubles troubles = find_troubles(member, view.order);
+    mark_throttled(view.parties, troubles);
     if (!view.is_leaders) {
         std::erase_if(troubles, needs_leaders_knowledge);
     }

@@ -131,6 +131,7 @@ Values symptoms_of(Kind kind) {
         case Kind::kCoreShared:
             return {{layout::counter_type::kPlacement,
                 layout::Placement{.spins = true, .shares_core = true, .cpu = 1}.encoded()}};
+        case Kind::kThrottled: return {{layout::counter_type::kThrottled, 99}};
         case Kind::kNoSpace: return {{layout::counter_type::kSpaceLacking, 1 << 20}};
         case Kind::kWindowLimited: return {{layout::counter_type::kWindowLimit, 212'992}};
         case Kind::kPacketsTooLong: return {{layout::counter_type::kLongPacketsLost, 8192}};

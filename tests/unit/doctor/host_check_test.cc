@@ -5,6 +5,8 @@
 
 #include <doctest/doctest.h>
 
+#include "drivers/driver_runtime/throttle_watch.h"
+
 using fulmar::cli::HostCheck;
 using fulmar::cli::HostFinding;
 
@@ -23,6 +25,7 @@ class StandInHost {
         std::filesystem::create_symlink(to, place(name));
     }
     [[nodiscard]] HostCheck check() const { return HostCheck(7, root_); }
+    [[nodiscard]] fulmar::drivers::Cgroups cgroups() const { return fulmar::drivers::Cgroups(7, root_); }
 
   private:
     [[nodiscard]] std::filesystem::path place(const std::string& name) const {
@@ -114,4 +117,54 @@ TEST_CASE("host check: files that are missing or make no sense give no finding")
         CHECK_FALSE(host.check().file_system("/data"));
         CHECK(host.check().data_directories().empty());
     }
+}
+
+TEST_CASE("cgroups: the group with the least memory counts, and only cached files are free") {
+    const StandInHost host;
+    const auto mib = [](std::int64_t count) { return std::to_string(count << 20) + "\n"; };
+    host.write("proc/7/cgroup", "0::/pods/member\n");
+    host.write("sys/fs/cgroup/pods/member/memory.max", "max\n");
+    CHECK_FALSE(host.cgroups().memory_room());
+
+    host.write("sys/fs/cgroup/pods/member/memory.max", mib(1000));
+    host.write("sys/fs/cgroup/pods/member/memory.current", mib(900));
+    host.write("sys/fs/cgroup/pods/member/memory.stat",
+        "file " + mib(800) + "shmem " + mib(500) + "inactive_file " + mib(200) + "active_file " + mib(100));
+    CHECK(host.cgroups().memory_room().value().room >> 20 == 1000 - 600 - 32);
+
+    host.write("sys/fs/cgroup/pods/memory.max", mib(2000));
+    host.write("sys/fs/cgroup/pods/memory.current", mib(1990));
+    CHECK(host.cgroups().memory_room().value().group == "/pods");
+    CHECK(host.cgroups().memory_room().value().room == 0);
+}
+
+TEST_CASE("cgroups: version 1 has a huge number for no memory limit, and totals with the groups below") {
+    const StandInHost host;
+    host.write("proc/7/cgroup", "0::/unified\n4:memory:/docker/abc\n");
+    host.write("sys/fs/cgroup/memory/memory.limit_in_bytes", "9223372036854771712\n");
+    CHECK_FALSE(host.cgroups().memory_room());
+    host.write("sys/fs/cgroup/memory/memory.limit_in_bytes", "8000\n");
+    host.write("sys/fs/cgroup/memory/memory.usage_in_bytes", "5000\n");
+    host.write("sys/fs/cgroup/memory/memory.stat",
+        "inactive_file 1\ntotal_inactive_file 300\ntotal_active_file 200\n");
+    CHECK(host.cgroups().memory_room().value().room == 8000 - 4500 - 1000);
+}
+
+TEST_CASE("cgroups: throttling shows while it lasts, and a short or an old one does not") {
+    const StandInHost host;
+    host.write("proc/7/cgroup", "0::/member\n");
+    host.write("sys/fs/cgroup/member/cpu.max", "50000 100000\n");
+    fulmar::drivers::ThrottleWatch watch(host.cgroups());
+    const auto look = [&](int periods, int throttled) {
+        host.write("sys/fs/cgroup/member/cpu.stat",
+            "nr_periods " + std::to_string(periods) + "\nnr_throttled " + std::to_string(throttled) + "\n");
+        return watch.look({});
+    };
+    CHECK(look(1000, 900) == 0);
+    CHECK(look(1010, 904) == 0);
+    CHECK(look(1020, 914) == 70);
+    for (int second = 1; second < 10; ++second) {
+        CHECK(look(1020 + 10 * second, 914) > 0);
+    }
+    CHECK(look(1120, 914) == 0);
 }
