@@ -8,7 +8,9 @@
 #include "apps/daemon/reload.h"
 #include "apps/daemon/supervisor.h"
 #include "apps/fulmar-archive/settings.h"
+#include "apps/watch/lost_directory.h"
 #include "apps/watch/status_pages.h"
+#include "config/variables.h"
 #include "drivers/driver_runtime/signals.h"
 #include "drivers/driver_runtime/version.h"
 #include "drivers/memory_map/system_clock.h"
@@ -29,8 +31,9 @@ int report(const Error& error, int code) {
     static std::mutex mutex;
     static std::string last;
     const std::scoped_lock lock(mutex);
-    if (std::exchange(last, error.message) != error.message) {
-        drivers::print_error_line("fulmar-archive: " + error.message);
+    if (const std::string line = config::with_variables(error.message, environ);
+        std::exchange(last, line) != line) {
+        drivers::print_error_line("fulmar-archive: " + line);
     }
     return code;
 }
@@ -92,10 +95,10 @@ struct Reloader {
 };
 
 /// Polls on this thread; looks for signals between rounds, more rarely while there is work.
-void poll_until_signal(
-    drivers::Archive& archive, int signal_fd, daemon::Supervisor& supervisor, Reloader& reloader) {
+void poll_until_signal(drivers::Archive& archive, int signal_fd, daemon::Supervisor& supervisor,
+    Reloader& reloader, const watch::LostDirectory& directory) {
     int rounds = 0;
-    while (!archive.error()) {
+    while (!archive.error() && !directory.is_abandoned()) {
         const int work = archive.poll();
         archive.idle(work);
         if (work == 0 || ++rounds % 1024 == 0) {
@@ -137,14 +140,16 @@ int run(drivers::ArchiveOptions options, const watch::HttpOptions& http,
     if (!pages) {
         return report(pages.error(), kExitFailed);
     }
+    const watch::LostDirectory directory((*archive)->driver_dir(), "fulmar-archive");
     drivers::announce_addresses();
     drivers::print_line("ready in " + archive_dir);
     daemon::Supervisor supervisor;
     supervisor.tell_ready();
     if (is_inline) {
-        poll_until_signal(**archive, signal_fd, supervisor, reloader);
+        poll_until_signal(**archive, signal_fd, supervisor, reloader, directory);
     } else {
-        while (!(*archive)->error() && !drivers::is_signalled(signal_fd, kErrorCheckMs)) {
+        while (!(*archive)->error() && !directory.is_abandoned() &&
+               !drivers::is_signalled(signal_fd, kErrorCheckMs)) {
             reloader.poll(**archive);
             if ((*archive)->has_polled()) {
                 supervisor.tell_alive();
@@ -152,7 +157,7 @@ int run(drivers::ArchiveOptions options, const watch::HttpOptions& http,
         }
     }
     supervisor.tell_ending();
-    const auto error = (*archive)->error();
+    const std::optional<Error> error = directory.is_abandoned() ? directory.error() : (*archive)->error();
     (*archive)->close();
     if (error) {
         return report(*error, kExitFailed);

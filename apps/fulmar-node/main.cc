@@ -10,10 +10,12 @@
 #include "apps/fulmar-node/configuration.h"
 #include "apps/fulmar-node/public_settings.h"
 #include "apps/fulmar-node/reloader.h"
+#include "apps/watch/lost_directory.h"
 #include "apps/watch/member_record.h"
 #include "apps/watch/service/service_pages.h"
 #include "cluster_bridge/snapshot_frames.h"
 #include "config/advice_text.h"
+#include "config/variables.h"
 #include "drivers/driver_runtime/privileges.h"
 #include "drivers/driver_runtime/signals.h"
 #include "drivers/driver_runtime/version.h"
@@ -34,7 +36,8 @@ constexpr const char* kApart =
     "the member differs from a quorum: `fulmar cluster status --dir DRIVER-DIR` says how";
 
 int report(const Error& error, int code, std::string_view driver_dir = {}) {
-    drivers::print_error_line("fulmar-node: " + config::with_directory(error.message, driver_dir));
+    const std::string line = code == 0 ? error.message : config::with_variables(error.message, environ);
+    drivers::print_error_line("fulmar-node: " + config::with_directory(line, driver_dir));
     return code;
 }
 
@@ -71,9 +74,16 @@ void tell(const Role& role) {
     }
 }
 
-/// Looks for signals between rounds, more rarely while there is work.
-void poll_until_signal(drivers::Node& node, int signal_fd, config::IdleStrategy strategy,
-    daemon::Supervisor& supervisor, Reloader& reloader, std::atomic<const char*>& why_not_ready) {
+/// A follower serves its leader's clients, of which it does not know all.
+bool has_cluster_clients(const cluster::Member& member, const Role& role) {
+    return role.leads ? member.state().sessions().size() > 0 : role != Role();
+}
+
+/// Looks for signals between rounds, more rarely while there is work. Returns whether it ends because of
+/// `directory`.
+bool poll_until_signal(drivers::Node& node, int signal_fd, config::IdleStrategy strategy,
+    daemon::Supervisor& supervisor, Reloader& reloader, std::atomic<const char*>& why_not_ready,
+    const watch::LostDirectory& directory) {
     // A member that sleeps makes few rounds, so it goes by the clock as well.
     const bool sleeps = strategy == config::IdleStrategy::kWake;
     drivers::SystemClock clock;
@@ -97,11 +107,15 @@ void poll_until_signal(drivers::Node& node, int signal_fd, config::IdleStrategy 
                             : told == Role()                                                   ? kNoLeader
                                                                                                : "";
             if (drivers::is_signalled(signal_fd) || node.member().is_shutdown_asked()) {
-                return;
+                return false;
+            }
+            if (directory.is_abandoned() && !has_cluster_clients(node.member(), told)) {
+                return true;
             }
         }
         node.idle(work);
     }
+    return false;
 }
 
 int run(drivers::NodeOptions options, const watch::HttpOptions& http, const std::vector<std::string>& unused,
@@ -140,16 +154,21 @@ int run(drivers::NodeOptions options, const watch::HttpOptions& http, const std:
     if (!pages) {
         return report(pages.error(), kExitFailed);
     }
+    const watch::LostDirectory directory((*node)->driver_dir(), "fulmar-node");
     drivers::announce_addresses();
     drivers::print_line("ready: member " + std::to_string(id));
     daemon::Supervisor supervisor;
     supervisor.tell_ready();
-    poll_until_signal(**node, signal_fd, idle, supervisor, reloader, why_not_ready);
+    const bool is_abandoned =
+        poll_until_signal(**node, signal_fd, idle, supervisor, reloader, why_not_ready, directory);
     supervisor.tell_ending();
     if ((*node)->error()) {
         return report_end(*(*node)->error(), driver_dir);
     }
     (*node)->close();
+    if (is_abandoned) {
+        return report(directory.error(), kExitFailed);
+    }
     drivers::print_line(
         (*node)->member().is_shutdown_asked() ? "ended: an operator's command" : "ended: signal");
     return 0;

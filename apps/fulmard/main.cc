@@ -9,7 +9,9 @@
 #include "apps/daemon/invocation.h"
 #include "apps/daemon/supervisor.h"
 #include "apps/fulmard/event_log.h"
+#include "apps/watch/lost_directory.h"
 #include "apps/watch/status_pages.h"
+#include "config/variables.h"
 #include "drivers/driver_runtime/driver_settings.h"
 #include "drivers/driver_runtime/idle.h"
 #include "drivers/driver_runtime/media_driver.h"
@@ -30,7 +32,8 @@ constexpr int kExitFailed = 1;
 constexpr int kExitUsage = 2;
 
 int report(const Error& error, int code) {
-    drivers::print_error_line("fulmard: " + error.message);
+    drivers::print_error_line(
+        "fulmard: " + (code == 0 ? error.message : config::with_variables(error.message, environ)));
     return code;
 }
 
@@ -47,14 +50,19 @@ void request_stop() {
 
 constexpr const char* kAskedByClient = "a client asked for it";
 constexpr const char* kSignal = "signal";
+constexpr const char* kDirectoryLost = "its directory is gone";
 
 /// Tells the supervisor for as long as conductor, sender and receiver are at work.
-const char* wait_for_end(int signal_fd, MediaDriver& driver, daemon::Supervisor& supervisor) {
+const char* wait_for_end(int signal_fd, MediaDriver& driver, daemon::Supervisor& supervisor,
+    const watch::LostDirectory& directory) {
     pollfd watched[2] = {{signal_fd, POLLIN, 0}, {stop_event(), POLLIN, 0}};
-    const std::optional<Duration> interval = supervisor.alive_interval();
-    const int timeout_ms = interval ? static_cast<int>(interval->ns / 1'000'000) : -1;
+    const Duration interval = std::min(supervisor.alive_interval().value_or(seconds(1)), seconds(1));
+    const int timeout_ms = static_cast<int>(interval.ns / 1'000'000);
     int events = 0;
     while ((events = ::poll(watched, 2, timeout_ms)) == 0 || (events < 0 && errno == EINTR)) {
+        if (directory.is_abandoned()) {
+            return kDirectoryLost;
+        }
         if (events == 0 && drivers::agents_have_polled(driver)) {
             supervisor.tell_alive();
         }
@@ -64,8 +72,8 @@ const char* wait_for_end(int signal_fd, MediaDriver& driver, daemon::Supervisor&
 
 /// threading=invoker: all agents on this thread. Looks for signals between rounds, more rarely while there is
 /// work.
-const char* poll_until_end(
-    MediaDriver& driver, config::IdleStrategy strategy, int signal_fd, daemon::Supervisor& supervisor) {
+const char* poll_until_end(MediaDriver& driver, config::IdleStrategy strategy, int signal_fd,
+    daemon::Supervisor& supervisor, const watch::LostDirectory& directory) {
     drivers::Idle idle(strategy);
     Waiter waiter;
     waiter.watch(driver);
@@ -78,6 +86,9 @@ const char* poll_until_end(
             supervisor.tell_alive();
             if (drivers::is_signalled(signal_fd)) {
                 return kSignal;
+            }
+            if (directory.is_abandoned()) {
+                return kDirectoryLost;
             }
         }
     }
@@ -125,14 +136,18 @@ int run(drivers::DriverSettings settings, const watch::HttpOptions& http, const 
     if (const Status logs = event_log.follow((*driver)->dir()); !logs) {
         (void)report({logs.error().code, "event log: " + logs.error().message}, 0);
     }
+    const watch::LostDirectory directory((*driver)->dir(), "fulmard");
     drivers::announce_addresses();
     drivers::print_line("ready in " + (*driver)->dir());
     daemon::Supervisor supervisor;
     supervisor.tell_ready();
-    const char* why = is_polled ? poll_until_end(**driver, idle, signal_fd, supervisor)
-                                : wait_for_end(signal_fd, **driver, supervisor);
+    const char* why = is_polled ? poll_until_end(**driver, idle, signal_fd, supervisor, directory)
+                                : wait_for_end(signal_fd, **driver, supervisor, directory);
     supervisor.tell_ending();
     (*driver)->close();
+    if (directory.is_abandoned()) {
+        return report(directory.error(), kExitFailed);
+    }
     drivers::print_line(std::string("ended: ") + why);
     return 0;
 }

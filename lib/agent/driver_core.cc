@@ -349,6 +349,15 @@ void DriverCore::close(Instant now) {
     (void)take_back();
     port_counters_.update();
     commands_.set_consumer_heartbeat_ms(-1);
+    // Somebody may have deleted the directory, and another driver may have made it anew.
+    if (const auto named =
+            parts_.memory->open(parts_.options.dir + "/" + std::string(layout::kCncFileName), false)) {
+        const auto other = layout::CncFile::open((*named)->bytes());
+        if (other &&
+            (other->pid() != cnc().pid() || other->start_timestamp_ms() != cnc().start_timestamp_ms())) {
+            return;
+        }
+    }
     if (files_.bells != nullptr) {
         // A program that copies the directory by reading each file would block on a pipe.
         (void)parts_.memory->remove_directory(wake::Bells::folder_of(parts_.options.dir));

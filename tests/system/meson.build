@@ -19,7 +19,7 @@ endforeach
 sharing += {'bad_clients': patient + {'priority': 1}}
 foreach name : ['addresses', 'archive_damage', 'archive_directory', 'archive_positions', 'destinations', 'history', 'lifecycle', 'limits',
         'metrics', 'multicast', 'privileges', 'raw', 'sbe', 'sequencer', 'sequencer_disputes', 'sequencer_feed', 'sequencer_stored', 'small_memory', 'streams',
-        'topics']
+        'topics', 'in_containers']
     sharing += {name: side_by_side}
 endforeach
 # Seconds are far above what a free machine needs: two busy cores stretch a second to ten.
@@ -63,7 +63,7 @@ test('system archive roles', system_python, args: files('archive_roles.py'), env
 # Clocks that are set, programs that are killed, and memory that runs out.
 clock_shift = shared_module('clock_shift', 'clock_shift.cc', name_prefix: '', build_by_default: false)
 system_env.set('CLOCK_SHIFT', clock_shift.full_path())
-foreach name : ['clock_steps', 'metrics', 'restarts', 'small_memory']
+foreach name : ['clock_steps', 'in_containers', 'metrics', 'restarts', 'small_memory']
     test('system ' + name.replace('_', ' '), system_python,
         args: files(name + '.py'), env: system_env,
         depends: [fulmard_exe, fulmar_exe, fulmar_archive_exe, fulmar_node_exe, clock_shift],

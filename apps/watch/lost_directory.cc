@@ -1,0 +1,62 @@
+#include "apps/watch/lost_directory.h"
+
+#include <algorithm>
+#include <array>
+#include <cerrno>
+#include <optional>
+#include <sys/stat.h>
+#include <utility>
+
+#include "archive_server/counters.h"
+#include "drivers/workers/periodic.h"
+#include "layout/counters.h"
+#include "sequencer/leader/status/counters.h"
+
+namespace fulmar::watch {
+namespace {
+
+/// Returns 0 if the file is missing, and nothing if that cannot be told.
+std::optional<std::uint64_t> inode_of_cnc(const std::string& dir) {
+    struct stat file {};
+    if (::stat((dir + "/" + std::string(layout::kCncFileName)).c_str(), &file) == 0) {
+        return file.st_ino;
+    }
+    return errno == ENOENT ? std::optional<std::uint64_t>(0) : std::nullopt;
+}
+
+bool has_clients(const DriverView& driver, const std::string& program) {
+    constexpr std::array kCountsOfClients{archive::counter_type::kControlSessions,
+        archive::counter_type::kRecordingSessions, archive::counter_type::kReplaySessions,
+        sequencer::counter_type::kGatewaysOpen};
+    bool has_one = false;
+    driver.counters().for_each([&](const observe::CounterView& counter) {
+        has_one |= counter.type_id == layout::counter_type::kClientHeartbeat
+                       ? counter.label.find(" name=" + program + " ") == std::string_view::npos
+                       : counter.value > 0 && std::ranges::count(kCountsOfClients, counter.type_id) > 0;
+    });
+    return has_one;
+}
+
+}  // namespace
+
+LostDirectory::LostDirectory(const std::string& dir, std::string program)
+    : dir_(dir),
+      program_(std::move(program)),
+      driver_(DriverView::open(dir)),
+      inode_(inode_of_cnc(dir).value_or(0)),
+      thread_(drivers::start_periodic(seconds(1), [this] { look(); })) {}
+
+void LostDirectory::look() {
+    if (driver_ && inode_of_cnc(dir_).value_or(inode_) != inode_ && !has_clients(*driver_, program_)) {
+        is_abandoned_.store(true, std::memory_order_relaxed);
+    }
+}
+
+Error LostDirectory::error() const {
+    return {ErrorCode::kGeneric,
+        dir_ +
+            " was deleted while in use, so no new client can connect; if logind did that at a logout, set "
+            "RemoveIPC=no in /etc/systemd/logind.conf or run as a system user, and start again"};
+}
+
+}  // namespace fulmar::watch
