@@ -1,4 +1,4 @@
-// Draws the timeline. The charts begin with one minute, and grow to the five that are remembered.
+// Draws the timeline. The charts begin with one minute, and grow to the ten that are remembered.
 const PLOT = {left: 66, right: 1, top: 8, bottom: 120};
 
 const axisLabel = (text, y, plot = PLOT) => shape('text', {x: plot.left - 6, y: y + 4, 'text-anchor': 'end'}, text);
@@ -7,14 +7,14 @@ const box = (x, sample, y, height, attributes, ...children) =>
     shape('rect', {x: x(sample.since), width: x(sample.time) - x(sample.since), y, height, ...attributes}, ...children);
 
 // `shapesAt` gets the function that places a time, and returns the shapes. `describe` returns the tooltip of a sample.
-function drawChart(id, shapesAt, describe, plot = PLOT) {
+function drawChart(id, shapesAt, describe, plot = PLOT, series = samples) {
     const right = Math.max(at(id).clientWidth - plot.right, plot.left);
-    const end = samples.at(-1).time;
-    const span = Math.ceil((end - samples[0].since) / 60e3) * 60e3;
+    const end = series.at(-1).time;
+    const span = Math.ceil((end - series[0].since) / 60e3) * 60e3;
     const x = time => right - (end - time) / span * (right - plot.left);
     const times = [[end - span, 'start'], [end - span / 2, 'middle'], [end, 'end']].map(([time, anchor]) =>
         shape('text', {x: x(time), y: plot.bottom + 15, 'text-anchor': anchor}, clockText(time)));
-    const tooltips = samples.map(sample => box(x, sample, plot.top, plot.bottom - plot.top, {class: 'hover'},
+    const tooltips = series.map(sample => box(x, sample, plot.top, plot.bottom - plot.top, {class: 'hover'},
         shape('title', {}, `${clockText(sample.time)}\n${describe(sample)}`)));
     at(id).replaceChildren(...times, ...shapesAt(x), ...tooltips);
 }

@@ -26,7 +26,7 @@ function lineLabels(newest, x, y) {
     });
 }
 
-const hasNewLeader = (sample, i) => Number.isInteger(samples[i - 1]?.leader) && sample.leader !== samples[i - 1].leader;
+const hasNewLeader = (sample, i, series) => Number.isInteger(series[i - 1]?.leader) && sample.leader !== series[i - 1].leader;
 
 // A new leader starts without samples.
 const leaderMarks = x => samples.filter(hasNewLeader).flatMap(({time, leader}) => [
@@ -34,20 +34,22 @@ const leaderMarks = x => samples.filter(hasNewLeader).flatMap(({time, leader}) =
     shape('text', {class: 'mark', x: x(time), y: LATENCY_PLOT.top - 3, 'text-anchor': 'middle'}, `new leader ${leader}`)]);
 
 function drawPercentiles(id, name, part) {
+    const series = latencySamples();
     const partIn = sample => sample?.latencies.get(name)?.[part];
-    const known = samples.map(partIn).filter(Boolean);
+    const known = series.map(partIn).filter(Boolean);
     if (known.length === 0) {
         patch(at(id), shape('text', {x: '50%', y: '50%', 'text-anchor': 'middle'}, 'This part has no samples.'));
         return;
     }
     const {y, axis} = logarithmicAxis(known.flatMap(each => [each.p50_ns, each.p999_ns]));
-    const joins = (sample, i) => sample.joins && partIn(samples[i - 1]) && !hasNewLeader(sample, i);
-    const line = (x, key) => shape('path', {class: key, d: samples.map((sample, i) => !partIn(sample) ? '' :
+    const joins = (sample, i) => sample.joins && partIn(series[i - 1]) && !hasNewLeader(sample, i, series);
+    const line = (x, key) => shape('path', {class: key, d: series.map((sample, i) => !partIn(sample) ? '' :
         `${joins(sample, i) ? 'L' : 'M'}${x(sample.time)},${y(partIn(sample)[key])}h0`).join('')});
-    const newest = samples.at(-1);
+    const newest = series.at(-1);
     drawChart(id, x => [...axis(x(newest.time)), ...leaderMarks(x), ...Object.keys(PERCENTILES).map(key => line(x, key)),
         ...(partIn(newest) ? lineLabels(partIn(newest), x(newest.time), y) : [])],
-    sample => Object.entries(PERCENTILES).map(([key, title]) => `${title} ${nanosText(partIn(sample)?.[key])}`).join('\n'), LATENCY_PLOT);
+    sample => Object.entries(PERCENTILES).map(([key, title]) => `${title} ${nanosText(partIn(sample)?.[key])}`).join('\n'),
+    LATENCY_PLOT, series);
 }
 
 function latencySection({name, latency, replicas, problem}, chartId, part) {

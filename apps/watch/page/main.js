@@ -2,6 +2,7 @@
 let shown = null;
 let failure = null;
 let isPaused = false;
+let hasAskedForPast = false;
 
 function draw() {
     if (shown) {
@@ -27,6 +28,11 @@ async function look() {
         openTab?.refresh?.();
     }
     if (isNews) {
+        draw();
+    }
+    if (answer?.service && !hasAskedForPast) {
+        hasAskedForPast = true;
+        rememberPast((await ask('latency')).answer ?? []);
         draw();
     }
 }

@@ -1,10 +1,11 @@
-// Remembers what the page has seen in the last five minutes. The server keeps no history.
-const KEPT_MS = 300e3;
+// Remembers what the page has seen in the last ten minutes. Only the latency has a history on the server.
+const KEPT_MS = 600e3;
 const TREND_LENGTH = 60;
 const DELAY_BOUNDS = [0, 1e-4, 1e-3, 1e-2, 0.1, 1, 10];
 const samples = [];
 let trends = new Map();
 let answers = 0;
+let pastLatencies = [];
 
 const keyOf = row => JSON.stringify([row.kind, row.direction, row.channel, row.stream_id, row.session_id, row.cluster_id,
     row.member_id, row.archive_id, row.recording_id, row.name]);
@@ -48,6 +49,18 @@ function remember(overview) {
         const key = keyOf(row);
         return [key, [...trends.get(key) ?? [], row.bytes_per_s ?? row.messages_per_s ?? row.backlog].slice(-TREND_LENGTH)];
     }));
+}
+
+// Takes the answer to /api/latency, which has a sample every 3 s.
+function rememberPast(history) {
+    pastLatencies = history.map(({time_ms: time, applications}, i) => ({time, since: time - 3000,
+        joins: time - history[i - 1]?.time_ms < 5000, latencies: new Map(Object.entries(applications))}));
+}
+
+// Returns the server's samples from before the page's own, and then those.
+function latencySamples() {
+    const past = pastLatencies.filter(({time, since}) => time < samples[0].time && since >= samples.at(-1).time - KEPT_MS);
+    return [...past, {...samples[0], joins: samples[0].time - past.at(-1)?.time < 5000}, ...samples.slice(1)];
 }
 
 // Returns the streams that have lost data in the time that is remembered, the worst first.

@@ -3,6 +3,7 @@
 #include <nlohmann/json.hpp>
 #include <utility>
 
+#include "apps/watch/service/latency_history.h"
 #include "apps/watch/service/service_json.h"
 #include "apps/watch/service/service_monitor.h"
 
@@ -24,6 +25,11 @@ Result<std::unique_ptr<drivers::StatusServer>> serve_member_pages(const HttpOpti
                    ? drivers::StatusPage{.status = 503, .text = "no member of a cluster uses this driver\n"}
                    : json_page(view);
     };
+    const auto history = std::make_shared<LatencyHistory>();
+    if (!options.address.empty()) {
+        history->follow(dir);
+    }
+    more["/api/latency"] = [history] { return json_page(history->json()); };
     return serve_pages(options, dir, std::move(why_not_ready), {std::move(more), service});
 }
 

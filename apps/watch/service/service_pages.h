@@ -9,7 +9,8 @@
 
 namespace fulmar::watch {
 
-/// It is serve_pages() with `/api/service`, the overview's key `service`, and the pages in `more`.
+/// It is serve_pages() with `/api/service`, `/api/latency`, the overview's key `service`, and the pages in
+/// `more`.
 [[nodiscard]] Result<std::unique_ptr<drivers::StatusServer>> serve_member_pages(const HttpOptions& options,
     const std::string& dir, WhyNotReady why_not_ready = {}, drivers::StatusServer::Pages more = {});
 

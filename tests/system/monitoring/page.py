@@ -1,9 +1,10 @@
 """The live page in Chromium shows what a server tells it. tests/system/watching.py tries it with real processes."""
+import time
 import unittest
 
 from harness import await_that, main
 from harness.browser import CHROMIUM, Browser
-from page_server import PageServer, found, gateway, message, stream
+from page_server import PageServer, found, gateway, message, part, stream
 
 MARKUP = '<img src=x onerror=alert(1)></script><i>'
 TABS = ['Service', 'Latency', 'Gateways', 'This driver', 'Messages']
@@ -137,6 +138,16 @@ class Page(unittest.TestCase):
         self.assertEqual(len(set(of_chart('path', 'getComputedStyle(each).strokeDasharray'))), 4)
         self.browser.click('[value=handling]')
         self.assertEqual(of_chart('.label', 'each.textContent')[-1], 'p50 20 µs')
+
+    def test_latency_begins_with_the_last_ten_minutes(self):
+        now = time.time_ns() // 10**6
+        self.server.past_latencies = [{'time_ms': now - 1000 * age, 'applications': {'engine': {'total': part(7_000)}}}
+                                      for age in (900, *range(540, 0, -3))]
+        self.open('latency')
+        path = 'document.querySelector("#latency-chart-0 path.p50_ns").getAttribute("d")'
+        await_that(lambda: self.browser.evaluate(path).count('L') >= 179, 'one line through the past')
+        tooltips = self.browser.evaluate('[...at("latency-chart-0").querySelectorAll("title")].map(each => each.textContent)')
+        self.assertEqual(sum('p50 7 µs' in each for each in tooltips), 180)
 
     def test_latency_says_when_it_is_idle_and_marks_a_new_leader(self):
         self.open('latency')

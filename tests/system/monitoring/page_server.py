@@ -101,6 +101,7 @@ class PageServer(http.server.ThreadingHTTPServer):
 
     def reset(self):
         self.overview = follower()
+        self.past_latencies = []
         self.messages = lambda query: found()
 
     def handle_error(self, request, client_address):
@@ -115,6 +116,8 @@ class Handler(http.server.BaseHTTPRequestHandler):
             return self.answer(200, 'text/html; charset=utf-8', self.server.page)
         if url.path == '/api/overview':
             answer = {**self.server.overview, 'time_ms': time.time_ns() // 10**6}
+        elif url.path == '/api/latency':
+            answer = self.server.past_latencies
         else:
             answer = self.server.messages(dict(urllib.parse.parse_qsl(url.query)))
         if isinstance(answer, str):

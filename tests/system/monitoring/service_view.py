@@ -143,8 +143,13 @@ class ServiceView(SequencerTest):
             parts = [each['latency']['handling'] for each in (view or {}).get('applications') or [] if each['latency']]
             return parts[0]['p50_ns'] / 1e9 if parts and parts[0] else 0
 
+        def in_history():
+            parts = [each['applications']['counter']['handling'] for each in json.loads(read(f'http://{address}/api/latency')[1])]
+            return [part['p50_ns'] / 1e9 for part in parts if part]
+
         # A busy machine adds to the delay, so the first samples may be too long.
         await_that(lambda: 0.016 < in_metrics() < 0.024, 'a median of 20 ms in the metrics', 60, gateway)
+        await_that(lambda: sum(0.016 < each < 0.024 for each in in_history()) >= 2, 'such medians in the history', 60, gateway)
         await_that(lambda: 0.016 < in_view() < 0.024, "a median of 20 ms in the service's view", 60, gateway)
 
     def assert_shown(self, words, metric):
