@@ -2,3 +2,4 @@
 subdir('c')
 subdir('java')
 subdir('python')
+subdir('rust')
