@@ -31,9 +31,14 @@ FILE = '''        {"%s", "%s", R"form(%s)form"},
 '''
 
 
+def row_of(file: pathlib.Path) -> str:
+    """The name of a Cargo project's source includes its folders in that project."""
+    folder = next(parent for parent in file.parents if parent.name not in ('src', 'bin'))
+    return FILE % (folder.name, file.relative_to(folder), file.read_text(encoding='utf-8'))
+
+
 def main() -> None:
-    files = [pathlib.Path(name) for name in sys.argv[2:]]
-    table = ''.join(FILE % (file.parent.name, file.name, file.read_text(encoding='utf-8')) for file in files)
+    table = ''.join(row_of(pathlib.Path(name)) for name in sys.argv[2:])
     taken = sorted({*keyword.kwlist, *getattr(sys, 'stdlib_module_names', ())})
     pathlib.Path(sys.argv[1]).write_text(SOURCE % (table, ', '.join(f'"{name}"' for name in taken)), encoding='utf-8')
 
