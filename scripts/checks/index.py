@@ -16,7 +16,7 @@ SCHEMAS = 'lib/README.md'
 MAPPED = ('lib', 'drivers', 'apps', 'tests')
 # One row stands for such a folder and all below it.
 LISTED_WHOLE = ('apps/examples', 'apps/manual', 'drivers/bindings/c', 'drivers/bindings/java', 'drivers/bindings/python',
-                'tests/bindings', 'tests/fuzz', 'tests/golden', 'tests/install', 'tests/interop', 'tests/model', 'tests/proof',
+                'drivers/bindings/rust', 'tests/bindings', 'tests/fuzz', 'tests/golden', 'tests/install', 'tests/interop', 'tests/model', 'tests/proof',
                 'tests/unit')
 CITING = ('.ci', '.github', 'pmd_glue', 'perf', 'scripts', *MAPPED)
 # Recorded files never change, and this file cites made-up decisions.

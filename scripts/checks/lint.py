@@ -10,16 +10,18 @@ usage: lint.py shell|python|imports|types|package|java|rust
   types    mypy on new Python files outside tests, all of whose functions are annotated
   package  mypy --strict and flake8 on the Python package, with its stubs
   java     javac -Xlint:all -Werror on the binding, its examples and its tests
-  rust     rustc's warnings and rustfmt on all Rust
+  rust     rustfmt and rustc's warnings on all Rust, and clippy on the packages of Cargo if it is installed
 exit status: 0 nothing found, 1 findings, 77 a tool or the commit is missing
 """
 from __future__ import annotations
 
 import itertools
 import os
+import os
 import pathlib
 import re
 import shlex
+import shutil
 import subprocess
 import sys
 import tempfile
@@ -139,15 +141,39 @@ def java() -> int:
     return status
 
 
+def cargo(packages: list[pathlib.PurePath]) -> int:
+    """Works on a copy, because Cargo writes beside the sources. It links nothing, so it needs no C library."""
+    need('cargo')
+    commands = [['fmt', '--check']]
+    if shutil.which('cargo-clippy'):
+        commands.append(['clippy', '--quiet', '--offline', '--all-targets', '--', '--deny=warnings'])
+    status = 0
+    with tempfile.TemporaryDirectory() as copy:
+        for package in packages:
+            shutil.copytree(ROOT / package, copy / package, ignore=shutil.ignore_patterns('target', 'Cargo.lock'))
+        pathlib.Path(copy, 'fulmar-c.pc').write_text(f'libdir={copy}\nName: fulmar-c\nDescription: none\nVersion: 99\n')
+        pathlib.Path(copy, 'libfulmar_c.so.1').touch()
+        env = {**os.environ, 'PKG_CONFIG_PATH': copy, 'CARGO_TARGET_DIR': f'{copy}/target'}
+        for package in packages:
+            for command in commands:
+                if subprocess.run(['cargo', *command], cwd=copy / package, env=env, check=False).returncode != 0:
+                    print(f'see them again in {package} with: cargo {shlex.join(command)}')
+                    status = 1
+    return status
+
+
 def rust() -> int:
-    sources = files('*.rs')
-    status = run('rustfmt', '--check', '--edition=2021', f'--config=max_width={LINE_LENGTH}', *sources)
+    packages = [pathlib.PurePath(file).parent for file in files('*/Cargo.toml')]
+    of_cargo = tuple(f'{package}/{part}' for package in packages for part in ('build.rs', 'src/', 'tests/'))
+    sources = [file for file in files('*.rs') if not file.startswith(of_cargo)]
+    status = run('rustfmt', '--check', '--edition=2021', f'--config=max_width={LINE_LENGTH},use_small_heuristics=Default',
+                 *sources)
     with tempfile.TemporaryDirectory() as out:
         for file in sources:
             # A file without main() is a module, which its program brings along.
             if 'fn main(' in (ROOT / file).read_text(encoding='utf-8'):
                 status |= run('rustc', '--edition=2021', '--deny=warnings', '--emit=metadata', '--out-dir', out, file)
-    return status
+    return status or cargo(packages)
 
 
 def main() -> int:

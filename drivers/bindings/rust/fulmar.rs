@@ -1,4 +1,5 @@
-//! The part of `fulmar/c.h` that total.rs needs, and a safe layer on it.
+//! The part of `fulmar/c.h` that total.rs needs, and a safe layer on it. It is for editions up to 2021, and stays for
+//! the programs that include it. The crate in this folder does not use it.
 #![allow(dead_code)] // The structs have all the header's fields.
 
 use std::ffi::{c_void, CStr, CString};

@@ -1,6 +1,7 @@
-//! An application that adds numbers, and a gateway for it.
+//! An application that adds numbers, and a gateway for it. It uses fulmar.rs, which needs no Cargo.
+//! A new program should use the crate in this folder instead.
 //!
-//!     rustc --edition 2021 -O total.rs
+//!     rustc --edition 2021 -O total.rs -C link-args="$(pkg-config --libs fulmar-c)"
 //!     fulmar dev -- ./total
 //!     ./total add 5 7          # in another terminal; it prints 5 and 12
 mod fulmar;

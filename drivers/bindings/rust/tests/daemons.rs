@@ -2,6 +2,7 @@
 //!
 //! - `FULMAR_DIR`: a driver that allows raw channels, with an archive of the topic `t`
 //! - `MEMBERS`: a sequencer's members
+//! - `MEMBER_DIR`: the directory of a member's driver
 //! - `FULMAR`: the tool
 
 use fulmar::{Application, Client, Delivery, EndReason, ErrorKind, Event, Failure, GapCause, Gateway, Message, Progress};
@@ -260,8 +261,9 @@ fn a_message_that_panics_can_be_skipped() {
     assert_eq!(replica.exit_status(), 1);
 
     let mut skip = Command::new(var("FULMAR").unwrap());
-    skip.args(["sequencer", "skip", "skipping", &index, "--members", &var("MEMBERS").unwrap()]);
+    skip.args(["sequencer", "skip", "skipping", &index, "--dir", &var("MEMBER_DIR").unwrap()]);
     let begin = Instant::now();
+    // It fails until the leader has the replica's report.
     while !skip.status().unwrap().success() {
         assert!(begin.elapsed() < PATIENCE);
     }

@@ -47,7 +47,8 @@ fn a_panic_in_a_handler_loses_no_later_message() {
     for text in ["a", "b", "c"] {
         publication.send(text, PATIENCE).unwrap();
     }
-    catch_unwind(AssertUnwindSafe(|| subscription.poll(PATIENCE).unwrap().for_each(|_| panic!("planted")))).unwrap_err();
+    let handler = |event: Event| assert!(!matches!(event, Event::Message(message) if message.text() == "a"), "planted");
+    catch_unwind(AssertUnwindSafe(|| subscription.poll(PATIENCE).unwrap().for_each(handler))).unwrap_err();
     assert_eq!([next(&mut subscription), next(&mut subscription)], [b"b", b"c"]);
     assert_eq!(subscription.poll(Duration::from_millis(1)).unwrap().len(), 0);
 }
