@@ -122,6 +122,8 @@ constexpr std::array kLevelWords{Word<Level>{"1", Level::kFirst}, Word<Level>{"2
     Word<Level>{"3", Level::kFast}, Word<Level>{"4", Level::kRepair}, Word<Level>{"5", Level::kInbox},
     Word<Level>{"6", Level::kLimits}};
 
+constexpr std::array kAuthenticatorWords{Word<bool>{"file", false}, Word<bool>{"ipc", true}};
+
 constexpr std::array kDivergenceWords{
     Word<OnDivergence>{"continue", OnDivergence::kContinue}, Word<OnDivergence>{"hold", OnDivergence::kHold}};
 
@@ -258,6 +260,8 @@ void add_identity(SettingTable& table, NodeOptions& o) {
             "Clients that may connect, one per line. On a sequencer, a name belongs to the first client "
             "that writes under it")
         .defaults_to("everybody may");
+    table.add({"authenticator"}, o.container.relays_logins, Words<bool>{kAuthenticatorWords},
+        "Who decides which clients get a session: the credentials-file (file), or for the service aeron a Java Authenticator (ipc). Must be the same on all members");
     table
         .add_list({"admins"}, m.admins,
             "Clients of the credentials-file that may ask for snapshots, as AeronCluster's snapshot "
@@ -283,6 +287,8 @@ void add_behaviour(SettingTable& table, NodeOptions& o) {
         .add({"time-unit"}, m.time_unit, Words<TimeUnit>{kTimeUnitWords},
             "The unit of the timestamps that Aeron's clients and services get: ns, us or ms")
         .defaults_to("ns, and ms for the service aeron");
+    table.add({"ingress-stream"}, m.ingress_stream_id, Count{},
+        "The ingressStreamId of Aeron's clients. The member also listens on 101, which Fulmar's tools use");
     table.add({"max-sessions"}, m.sessions_max, Count{1}, "Maximum number of client sessions");
     table.add({"log-term-length"}, m.log_term_length, kBuffer,
         "Length of the log's term buffers; must be the same on all members and can never change");
@@ -474,6 +480,13 @@ Status check(const config::SettingsLoader& loader, const NodeOptions& options) {
                     R"(, which is not one name: write ["a", "b"], or repeat the option)");
         }
     }
+    if (const std::int32_t stream = member.ingress_stream_id;
+        stream != cluster::kIngressStream &&
+        (bridge::is_stream_taken(stream) || stream == options.container.archive_stream_id)) {
+        return refuse(loader, "ingress-stream",
+            "stream " + std::to_string(stream) +
+                " has another use: choose one outside 100 to 110 and 7100 to 7199, and not container.archive-stream");
+    }
     if (!member.admins.empty() && options.credentials_file.empty()) {
         return refuse(
             loader, "admins", "admins needs a credentials-file: without one, clients have no names");
@@ -494,7 +507,10 @@ Status check(const config::SettingsLoader& loader, const NodeOptions& options) {
 
 Status check_container(const config::SettingsLoader& loader, const NodeOptions& options) {
     if (!options.has_container) {
-        return Done{};
+        return options.container.relays_logins
+                   ? refuse(loader, "authenticator",
+                         R"(authenticator = "ipc" needs services = ["aeron"]: use a credentials-file for other services)")
+                   : Status(Done{});
     }
     if (options.services.size() > 1 || options.services[0] != bridge::kServiceName || options.is_sequencer) {
         return refuse(loader, "services",

@@ -351,6 +351,7 @@ Run add_cluster(CLI::App& app) {
     }
     runs.emplace_back("move", add_cluster_move(*cluster));
     runs.emplace_back("takeover", add_cluster_takeover(*cluster));
+    runs.emplace_back("import", add_cluster_import(*cluster));
     runs.insert(
         runs.end(), {{"log", add_cluster_log(*cluster)}, {"verify", add_cluster_verify(*cluster)},
                         {"recover", add_cluster_recover(*cluster)}, {"put", add_cluster_put(*cluster)},

@@ -15,6 +15,7 @@ Run add_cluster_log(CLI::App& cluster);
 Run add_cluster_move(CLI::App& cluster);
 Run add_cluster_takeover(CLI::App& cluster);
 Run add_cluster_recover(CLI::App& cluster);
+Run add_cluster_import(CLI::App& cluster);
 Run add_cluster_verify(CLI::App& cluster);
 Run add_cluster_put(CLI::App& cluster);
 Run add_cluster_get(CLI::App& cluster);

@@ -9,6 +9,7 @@
 #include "cluster_bridge/container_watch.h"
 #include "cluster_bridge/inlet.h"
 #include "cluster_bridge/log_copy.h"
+#include "cluster_bridge/login_relay.h"
 #include "cluster_bridge/owed_entries.h"
 #include "cluster_bridge/snapshot_archive.h"
 #include "cluster_member/client_sessions.h"
@@ -44,6 +45,9 @@ class Bridge final : public cluster::ExternalService {
     int poll(Instant now) override;
     Result<int> do_chores(Instant now) override;
     [[nodiscard]] Instant next_due(Instant now) const override;
+    [[nodiscard]] cluster::OutsideAuthenticator* authenticator() override {
+        return options_.relays_logins ? &logins_ : nullptr;
+    }
     [[nodiscard]] cluster::TermMark mark() const override {
         return {1 + static_cast<int>(member_.options.time_unit), term_record_};
     }
@@ -54,6 +58,9 @@ class Bridge final : public cluster::ExternalService {
         health.container = container_.state();
         health.container_errors = container_.errors();
         health.awaited_session = answers_.awaited_session(now_);
+        health.is_authenticator_silent = options_.relays_logins &&
+                                         health.container != cluster::ContainerState::kAbsent &&
+                                         logins_.is_silent();
         health.is_snapshot_empty = is_snapshot_empty_ && !options_.accepts_empty_snapshots;
         health.layer_state = container_.errors() > 0 ? 1 : 0;
     }
@@ -131,6 +138,7 @@ class Bridge final : public cluster::ExternalService {
     }};
 
     ContainerWatch container_{member_};
+    LoginRelay logins_{member_.client, member_.options};
     LogCopy copy_{options_, member_};
     OwedEntries owed_;
     SnapshotFrames frames_;
@@ -204,6 +212,7 @@ Result<int> Bridge::do_chores(Instant now) {
     if (stage_ == Stage::kLoading) {
         return 0;
     }
+    FULMAR_TRY(logins, options_.relays_logins ? logins_.poll(now) : 0);
     const int archived = archive_requests_.poll() + archive_.poll(now);
     if (archived > 0 || answers_.is_holding()) {
         container_.on_heard();
@@ -211,7 +220,7 @@ Result<int> Bridge::do_chores(Instant now) {
     if (stage_ != Stage::kStarting) {
         FULMAR_TRY_VOID(watch_container());
     }
-    return (stage_ != before ? 1 : 0) + archived + frames_.free_some();
+    return (stage_ != before ? 1 : 0) + logins + archived + frames_.free_some();
 }
 
 Status Bridge::watch_container() {
@@ -377,9 +386,8 @@ void Bridge::on(const sbe::Decoder<SessionMessageHeader>& /*header*/, Bytes payl
 }
 
 void Bridge::on(const sbe::Decoder<ScheduleTimer>& timer, Bytes /*rest*/) {
-    const std::int64_t unit_ns = seconds(1).ns / in_unit(member_.options.time_unit, seconds(1).ns);
-    const auto deadline = std::clamp<std::int64_t>(timer.get<"deadline">(), 0, INT64_MAX / unit_ns);
-    check(owed_.schedule(timer.get<"correlationId">(), deadline * unit_ns));
+    check(owed_.schedule(
+        timer.get<"correlationId">(), in_nanoseconds(member_.options.time_unit, timer.get<"deadline">())));
 }
 
 /// Every member keeps the request, because the leader may die before its own container has made it.
@@ -431,15 +439,7 @@ bool Bridge::take_snapshot(SnapshotWriter& writer, std::size_t bytes_wanted) {
         throw std::runtime_error(std::exchange(snapshot_failure_, {}));
     }
     if (blocks_stored_ < frames_.blocks().size()) {
-        if (blocks_stored_ == 0) {
-            const auto head = encoded<HeadRecord>([this](sbe::Encoder<HeadRecord>& to) {
-                to.set<"timeUnit">(static_cast<std::uint8_t>(member_.options.time_unit))
-                    .set<"mtu">(frames_.mtu());
-            });
-            const auto commanded = encoded<cluster::SnapshotCommanded>([](auto& /*to*/) {});
-            write_record(writer, head, is_commanded_ ? Bytes(commanded) : Bytes());
-        }
-        write_record(writer, encoded<FramesRecord>([](auto& /*to*/) {}), frames_.blocks()[blocks_stored_++]);
+        frames_.store(blocks_stored_++, member_.options.time_unit, is_commanded_, writer);
         return false;
     }
     for (std::size_t written = 0; written <= bytes_wanted;) {
@@ -468,13 +468,20 @@ Status Bridge::load_snapshot(Bytes record) {
 
 }  // namespace
 
-void install(cluster::MemberOptions& member, const Options& options) {
-    cluster::ServiceNames services{{std::string(kServiceName)}, {"time-unit = " + name_of(member.time_unit)}};
+std::string services_text(cluster::TimeUnit unit, const Options& options) {
+    cluster::ServiceNames services{{std::string(kServiceName)}, {"time-unit = " + name_of(unit)}};
     // The container checks only the first number, so the others may change on one member at a time.
     if (const std::int32_t major = major_of(options.app_version); major != 0) {
         services.settings.push_back("container.app-version = \"" + std::to_string(major) + ".0.0\"");
     }
-    member.services = services.text();
+    if (options.relays_logins) {
+        services.settings.emplace_back(R"(authenticator = "ipc")");
+    }
+    return services.text();
+}
+
+void install(cluster::MemberOptions& member, const Options& options) {
+    member.services = services_text(member.time_unit, options);
     if (!options.accepts_empty_snapshots) {
         member.may_lack_state = may_lack_state;
     }

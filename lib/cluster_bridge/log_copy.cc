@@ -16,16 +16,12 @@
 namespace fulmar::bridge {
 namespace {
 
-using cluster::ClusterTimeUnit;
 using cluster::NewLeadershipTermEvent;
 using cluster::SessionOpenEvent;
 
 /// Clients wait when the container is this far behind.  units: bytes
 constexpr std::int32_t kCopyWindow = 1 << 20;
 constexpr Duration kAskForCopyAgain = milliseconds(100);
-/// In the order of cluster::TimeUnit.
-constexpr std::array kAeronsUnits{
-    ClusterTimeUnit::kNanos, ClusterTimeUnit::kMicros, ClusterTimeUnit::kMillis};
 
 template <class M, sbe::Name kField, class T>
 void overwrite(std::span<std::byte> message, T value) {

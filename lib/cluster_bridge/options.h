@@ -2,9 +2,13 @@
 /// threads: values.
 #pragma once
 
+#include <algorithm>
+#include <array>
 #include <cstdint>
+#include <string>
 #include <string_view>
 
+#include "cluster/cluster_schema.h"
 #include "cluster_member/options.h"
 
 namespace fulmar::bridge {
@@ -18,6 +22,8 @@ struct Options {
     bool accepts_empty_snapshots = false;
     /// The service waits for a client that reads at least so fast.  units: bytes a second
     std::int64_t slowest_client = 1'000'000;
+    /// A program on the member's driver decides who gets a session (login_relay.h).
+    bool relays_logins = false;
     /// A snapshot must fit into half of the longest term.  units: bytes, with the frames' headers
     std::int64_t snapshot_max = std::int64_t{512} << 20;
 };
@@ -26,10 +32,23 @@ struct Options {
     return version >> 16;
 }
 
+/// In the order of cluster::TimeUnit.
+inline constexpr std::array kAeronsUnits{
+    cluster::ClusterTimeUnit::kNanos, cluster::ClusterTimeUnit::kMicros, cluster::ClusterTimeUnit::kMillis};
+
+/// A time that nanoseconds since 1970 cannot hold becomes the nearest one that they can.
+[[nodiscard]] constexpr std::int64_t in_nanoseconds(cluster::TimeUnit unit, std::int64_t time) {
+    const std::int64_t unit_ns = seconds(1).ns / in_unit(unit, seconds(1).ns);
+    return std::clamp<std::int64_t>(time, 0, INT64_MAX / unit_ns) * unit_ns;
+}
+
 /// Returns whether members or containers use a stream of this id.
 [[nodiscard]] constexpr bool is_stream_taken(std::int32_t id) {
     return (id >= 100 && id <= 110) || (id >= 7100 && id < 7200);
 }
+
+/// Returns MemberOptions::services.
+[[nodiscard]] std::string services_text(cluster::TimeUnit unit, const Options& options);
 
 /// The member must have no other service.
 void install(cluster::MemberOptions& member, const Options& options);

@@ -78,6 +78,18 @@ int SnapshotFrames::free_some() {
     return 1;
 }
 
+void SnapshotFrames::store(
+    std::size_t index, cluster::TimeUnit unit, bool is_commanded, SnapshotWriter& writer) const {
+    if (index == 0) {
+        const auto head = encoded<HeadRecord>([&](sbe::Encoder<HeadRecord>& to) {
+            to.set<"timeUnit">(static_cast<std::uint8_t>(unit)).set<"mtu">(mtu_);
+        });
+        const auto commanded = encoded<cluster::SnapshotCommanded>([](auto& /*to*/) {});
+        write_record(writer, head, is_commanded ? Bytes(commanded) : Bytes());
+    }
+    write_record(writer, encoded<FramesRecord>([](auto& /*to*/) {}), blocks_[index]);
+}
+
 bool SnapshotFrames::publish(std::size_t index, ExclusivePublication& stream) {
     std::vector<std::byte>& block = blocks_[index];
     for (std::int32_t at = 0; at < std::ssize(block);) {

@@ -7,7 +7,9 @@
 #include <vector>
 
 #include "cluster_bridge/messages.h"
+#include "cluster_member/options.h"
 #include "fulmar/exclusive_publication.h"
+#include "fulmar/snapshot_writer.h"
 
 namespace fulmar::bridge {
 
@@ -23,6 +25,9 @@ class SnapshotFrames {
 
     /// Appends block number `index` to a stream that is in its first term. Returns false on back pressure.
     [[nodiscard]] bool publish(std::size_t index, ExclusivePublication& stream);
+
+    /// Writes block number `index` into a member's snapshot, and the HeadRecord before the first one.
+    void store(std::size_t index, cluster::TimeUnit unit, bool is_commanded, SnapshotWriter& writer) const;
 
     [[nodiscard]] const std::deque<std::vector<std::byte>>& blocks() const { return blocks_; }
     [[nodiscard]] std::int64_t length() const { return length_; }

@@ -20,6 +20,8 @@ constexpr Duration kTurnAwayAfter = milliseconds(100);
 constexpr Duration kUnreachedFor = kConnectPatience * 3;
 /// By then the client has asked again, and would get two sessions.
 constexpr Duration kQueuedFor = seconds(1);
+/// A client still waits when it is rejected for an outside authenticator's silence.
+constexpr Duration kOutsidePatience = seconds(3);
 constexpr std::size_t kQueuedCredentialsMax = 4096;
 constexpr std::int32_t kMajorShift = 16;
 constexpr std::size_t kPrincipalMax = 4096;
@@ -65,7 +67,7 @@ void ClientConnects::on_request(
                                kTenantSessionsMax)) {
         return;
     }
-    const auto channel = logged_channel(request.data<"responseChannel">(), peer);
+    const auto channel = logged_channel(request.data<"responseChannel">(), peer, outside_ != nullptr);
     if (!channel && peer != nullptr && options_.on_error) {
         options_.on_error({ErrorCode::kInvalidChannel,
             "refused a session to " + peer->name +
@@ -144,28 +146,58 @@ std::string ClientConnects::tenant_refusal(const Pending& pending) const {
 void ClientConnects::authenticate(Pending& pending, Instant now) {
     FULMAR_SIM_ASSERT(pending.state == State::kNew || pending.state == State::kChallenged,
         "only an undecided request is authenticated");
+    using Kind = archive::Authenticator::Decision::Kind;
+    pending.was_challenged = pending.state == State::kChallenged;
+    if (outside_ != nullptr) {
+        pending.authentication_id = pending.was_challenged ? pending.authentication_id : outside_->next_id();
+        pending.state = State::kToAsk;
+        pending.asked_at = now;
+        return;
+    }
     if (options_.authenticator == nullptr) {
         pending.state = State::kAuthenticated;
         return;
     }
+    pending.authentication_id = pending.was_challenged ? pending.authentication_id : --authentications_;
+    auto decision = pending.was_challenged ? options_.authenticator->on_challenge_response(
+                                                 pending.authentication_id, pending.credentials, now)
+                                           : options_.authenticator->on_connect(
+                                                 pending.authentication_id, pending.credentials, now);
+    if (decision.kind == Kind::kChallenge && pending.was_challenged) {
+        decision.kind = Kind::kReject;
+    }
+    if (decision.kind != Kind::kChallenge) {
+        options_.authenticator->on_end(pending.authentication_id);
+    }
+    obey(pending, std::move(decision));
+}
+
+/// Returns whether the request has moved on.
+bool ClientConnects::await_outside(Pending& pending, Instant now) {
+    const State before = pending.state;
+    if (auto decision = before == State::kAsked ? outside_->take(pending.authentication_id) : std::nullopt) {
+        obey(pending, *std::move(decision));
+    } else if (now - pending.asked_at >= kOutsidePatience) {
+        outside_->on_unanswered();
+        answer(pending, {log_.term(), options_.id, true}, EventCode::kAuthenticationRejected,
+            "the cluster's authenticator has not answered in time: try again");
+    } else if (before == State::kToAsk &&
+               outside_->ask(pending.authentication_id, pending.was_challenged, pending.credentials)) {
+        pending.state = State::kAsked;
+    }
+    return pending.state != before;
+}
+
+void ClientConnects::obey(Pending& pending, archive::Authenticator::Decision decision) {
     using Kind = archive::Authenticator::Decision::Kind;
-    const bool is_answer = pending.state == State::kChallenged;
-    pending.authentication_id = is_answer ? pending.authentication_id : --authentications_;
-    auto decision =
-        is_answer ? options_.authenticator->on_challenge_response(
-                        pending.authentication_id, pending.credentials, now)
-                  : options_.authenticator->on_connect(pending.authentication_id, pending.credentials, now);
-    if (decision.kind == Kind::kChallenge && !is_answer) {
+    if (decision.kind == Kind::kChallenge) {
         pending.state = State::kChallenged;
         pending.egress->post<Challenge>([&](auto& challenge) {
             challenge.template set<"correlationId">(pending.correlation_id)
                 .template set<"clusterSessionId">(pending.authentication_id);
             challenge.template data<"encodedChallenge">(decision.bytes);
         });
-        return;
-    }
-    options_.authenticator->on_end(pending.authentication_id);
-    if (decision.kind == Kind::kAccept && decision.bytes.size() <= kPrincipalMax) {
+    } else if (decision.kind == Kind::kAccept && decision.bytes.size() <= kPrincipalMax) {
         pending.principal = std::move(decision.bytes);
         pending.state = State::kAuthenticated;
     } else {
@@ -187,6 +219,16 @@ void ClientConnects::answer(
         event.template data<"detail">(detail);
     });
     pending.state = State::kAnswered;
+}
+
+bool ClientConnects::refuse_if_full(Pending& pending, const Leadership& leadership) {
+    const bool is_full = sessions_ >= options_.sessions_max + reserve_for(pending.response_channel);
+    if (is_full) {
+        answer(pending, leadership, EventCode::kError,
+            std::string(session_detail::kSessionLimit) + std::to_string(options_.sessions_max) +
+                "; close other clients, or raise `max-sessions` on the members");
+    }
+    return is_full;
 }
 
 /// Into the log, from where take_opened has it.
@@ -244,10 +286,8 @@ int ClientConnects::advance(Pending& pending, Instant now, const Leadership& lea
         if (pending.version >> kMajorShift != kClientProtocolVersion >> kMajorShift) {
             answer(
                 pending, leadership, EventCode::kError, "invalid client version: the major part must be 0");
-        } else if (sessions_ >= options_.sessions_max + reserve_for(pending.response_channel)) {
-            answer(pending, leadership, EventCode::kError,
-                std::string(session_detail::kSessionLimit) + std::to_string(options_.sessions_max) +
-                    "; close other clients, or raise `max-sessions` on the members");
+        } else if (refuse_if_full(pending, leadership)) {
+            return 1;
         } else if (const std::string refusal = tenant_refusal(pending); !refusal.empty()) {
             answer(pending, leadership, EventCode::kError, refusal);
         } else {
@@ -255,7 +295,13 @@ int ClientConnects::advance(Pending& pending, Instant now, const Leadership& lea
         }
         return 1;
     }
-    return pending.state == State::kAuthenticated && open(pending) ? 1 : 0;
+    if (pending.state == State::kToAsk || pending.state == State::kAsked) {
+        return await_outside(pending, now) ? 1 : 0;
+    }
+    // Others may have taken the last places during its login.
+    return pending.state == State::kAuthenticated && (refuse_if_full(pending, leadership) || open(pending))
+               ? 1
+               : 0;
 }
 
 int ClientConnects::poll(

@@ -23,6 +23,7 @@
 #include "cluster_member/egress_streams.h"
 #include "cluster_member/log_appender.h"
 #include "cluster_member/options.h"
+#include "cluster_member/outside_authenticator.h"
 #include "fulmar/link_peer.h"
 #include "fulmar/sbe/decoder.h"
 
@@ -53,6 +54,9 @@ class ClientConnects {
     using TenantCheck = std::function<std::string(const std::string& tenant, std::size_t opening)>;
     void set_tenant_check(TenantCheck check) { check_tenant_ = std::move(check); }
 
+    /// Unless it is null, it decides in place of MemberOptions::authenticator.
+    void set_authenticator(OutsideAuthenticator* outside) { outside_ = outside; }
+
     /// See ClientService::refuse_all().
     void refuse_all(std::string_view why) { refusal_ = why; }
     /// Who leads has changed: what was put into the log may not be there.
@@ -69,6 +73,8 @@ class ClientConnects {
   private:
     enum class State : std::uint8_t {
         kNew,
+        kToAsk,          ///< the outside authenticator has not taken its credentials yet
+        kAsked,          ///< it has
         kChallenged,     ///< it has to prove more
         kAuthenticated,  ///< the log is to be told
         kLogged,         ///< it was, as session_id
@@ -83,12 +89,14 @@ class ClientConnects {
         std::string response_channel;  ///< as the log is to have it
         std::string owner;
         bool is_tenant = false;
+        bool was_challenged = false;
         std::string role_refusal;  ///< It is empty if its peer may open a session.
         std::vector<std::byte> credentials;
         std::vector<std::byte> principal;
         std::unique_ptr<Egress> egress;
         SessionId session_id = -1;
         Instant deadline;
+        Instant asked_at;
     };
 
     /// Opens streams for the oldest queued requests, as far as there is room.
@@ -96,6 +104,9 @@ class ClientConnects {
     [[nodiscard]] int advance(Pending& pending, Instant now, const Leadership& leadership);
     [[nodiscard]] std::string tenant_refusal(const Pending& pending) const;
     void authenticate(Pending& pending, Instant now);
+    [[nodiscard]] bool await_outside(Pending& pending, Instant now);
+    void obey(Pending& pending, archive::Authenticator::Decision decision);
+    [[nodiscard]] bool refuse_if_full(Pending& pending, const Leadership& leadership);
     void answer(Pending& pending, const Leadership& leadership, EventCode code, const std::string& detail);
     [[nodiscard]] bool open(Pending& pending);
 
@@ -106,6 +117,7 @@ class ClientConnects {
     std::deque<std::unique_ptr<Pending>> queued_;
     std::string_view refusal_;
     TenantCheck check_tenant_;
+    OutsideAuthenticator* outside_ = nullptr;
     Instant reached_at_{};  // when a stream to a client was last seen connected
     // When the first and the last of the requests that came after that ran out of time.
     Instant first_unreached_ = Instant::never();

@@ -73,6 +73,7 @@ class ClientService {
         std::span<const std::byte> bytes);
     void on_message(SessionId id, std::span<const std::byte> bytes);
 
+    [[nodiscard]] ClientConnects& connects() { return connects_; }
     [[nodiscard]] ClientSessions& sessions() { return sessions_; }
     [[nodiscard]] const ClientSessions& sessions() const { return sessions_; }
     [[nodiscard]] PendingReads& reads() { return reads_; }

@@ -61,8 +61,10 @@ ClientSessions::Session& ClientSessions::add(
     session.id = opening.id;
     session.egress = egress != nullptr ? std::move(egress) : stream_to(opening);
     session.correlation_id = opening.correlation_id;
-    session.principal = opening.principal;
     const SessionWay way = session_way(options_, opening.response_channel);
+    if (!way.is_outside) {
+        session.principal = opening.principal;
+    }
     session.owner = way.owner;
     session.is_tenant = way.is_tenant;
     session.heard = now;

@@ -35,12 +35,12 @@ class ClientSessions {
     struct Session {
         SessionId id = 0;
         std::unique_ptr<Egress> egress;
-        std::int64_t correlation_id = 0;  ///< of the request that opened it
-        std::vector<std::byte> principal;
-        std::string owner;            ///< the peer_name() of whoever has opened it
-        Instant heard;                ///< when a message of it was last consumed
-        std::optional<Instant> held;  ///< when a message of it was last left in its stream
-        std::int64_t held_in = -1;    ///< the correlation id of that image
+        std::int64_t correlation_id = 0;   ///< of the request that opened it
+        std::vector<std::byte> principal;  ///< It is empty unless it is one of the member's own logins.
+        std::string owner;                 ///< the peer_name() of whoever has opened it
+        Instant heard;                     ///< when a message of it was last consumed
+        std::optional<Instant> held;       ///< when a message of it was last left in its stream
+        std::int64_t held_in = -1;         ///< the correlation id of that image
         Instant assure_at;
         bool sends_requests = false;  ///< It has sent a command or a question, so it is no stock client.
         bool is_of_service = false;   ///< It helps to answer the clients, as a sequencer's replica does.

@@ -8,6 +8,7 @@
 #include <optional>
 #include <span>
 
+#include "cluster_member/outside_authenticator.h"
 #include "fulmar/cluster_service.h"
 #include "fulmar/time.h"
 #include "health/member_health.h"
@@ -31,6 +32,8 @@ class ExternalService : public ClusterService {
     [[nodiscard]] virtual Result<int> do_chores(Instant now) = 0;
     [[nodiscard]] virtual Instant next_due(Instant now) const = 0;
 
+    /// It is null if the member's own logins decide who gets a session.
+    [[nodiscard]] virtual OutsideAuthenticator* authenticator() = 0;
     [[nodiscard]] virtual TermMark mark() const = 0;
     /// Clients' messages wait in their streams while this holds.
     [[nodiscard]] virtual bool is_behind() const = 0;

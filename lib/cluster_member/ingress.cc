@@ -1,5 +1,7 @@
 #include "cluster_member/ingress.h"
 
+#include <set>
+
 #include "cluster/session_details.h"
 #include "cluster_member/channels.h"
 #include "fulmar/sbe/dispatch.h"
@@ -45,9 +47,11 @@ Ingress::Ingress(const MemberOptions& options, Client& client, ClientConnects& c
         assembler_.remove_session(assembly_id(image));
         images_.forget(image);
     };
-    subscriptions_.listen(
-        own_channels(options, &MemberAddress::ingress), options.ingress_stream_id, handlers);
-    subscriptions_.listen_on("aeron:ipc", options.ingress_stream_id, handlers);
+    // Fulmar's own tools and gateways know only the default stream.
+    for (const std::int32_t stream_id : std::set{options.ingress_stream_id, kIngressStream}) {
+        subscriptions_.listen(own_channels(options, &MemberAddress::ingress), stream_id, handlers);
+        subscriptions_.listen_on("aeron:ipc", stream_id, handlers);
+    }
 }
 
 int Ingress::poll(Instant now, const Leadership& leadership, bool is_suspended) {

@@ -51,6 +51,8 @@ inline constexpr std::array<std::string_view, 3> kTimeUnitNames{"ns", "us", "ms"
                                              : ns / 1'000'000;
 }
 
+inline constexpr std::int32_t kIngressStream = 101;
+
 class ExternalService;
 class Layer;
 struct LayerPorts;
@@ -120,7 +122,7 @@ struct MemberOptions {
     layout::LinkMode link_mode{};
 
     std::int32_t log_stream_id = 100;
-    std::int32_t ingress_stream_id = 101;
+    std::int32_t ingress_stream_id = kIngressStream;
     std::int32_t snapshot_stream_id = 106;
     std::int32_t consensus_stream_id = 108;
     std::int32_t feed_stream_id = 110;

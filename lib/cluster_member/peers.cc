@@ -12,6 +12,8 @@ namespace {
 
 /// This key of a logged channel tells later leaders that the session is a tenant's.
 constexpr std::string_view kPeerRoleKey = "peer-role";
+/// This one tells them that its principal is none of the member's logins, whatever their settings are.
+constexpr std::string_view kOutsideKey = "outside-login";
 
 std::string_view right_text(Right right) {
     switch (right) {
@@ -64,15 +66,19 @@ std::string ingress_parameters(const MemberOptions& options) {
         std::string(port::kEveryPeer) + "|term-length=" + std::to_string(tenant_ingress_term_max(options)));
 }
 
-std::optional<std::string> logged_channel(std::string_view asked, const LinkPeer* peer) {
+std::optional<std::string> logged_channel(std::string_view asked, const LinkPeer* peer, bool is_outside) {
     auto channel = config::ChannelUri::parse(asked);
     if (!channel) {
         return std::nullopt;
     }
+    const bool is_changed = is_outside || channel->find(kOutsideKey) || channel->find("peer");
+    channel->erase(kOutsideKey);
+    if (is_outside) {
+        channel->set(kOutsideKey, "true");
+    }
     if (peer == nullptr) {
-        const bool names_peer = channel->find("peer").has_value();
         channel->erase("peer");
-        return names_peer ? channel->text() : std::string(asked);
+        return is_changed ? channel->text() : std::string(asked);
     }
     if (channel->media() != config::Media::kUdp && !peer->acts_as(LinkRole::kMember)) {
         return std::nullopt;
@@ -103,7 +109,8 @@ std::string logged_tenant(std::string_view channel) {
 
 SessionWay session_way(const MemberOptions& options, const std::string& logged) {
     const bool is_plain = options.link_mode == layout::LinkMode::kOff;
-    if (is_plain && options.answer_mtu == 0 && logged.find("peer=") == std::string::npos) {
+    if (is_plain && options.answer_mtu == 0 && logged.find("peer=") == std::string::npos &&
+        logged.find(kOutsideKey) == std::string::npos) {
         return {.channel = logged};
     }
     auto channel = config::ChannelUri::parse(logged);
@@ -116,13 +123,15 @@ SessionWay session_way(const MemberOptions& options, const std::string& logged) 
     // A leader of an older version logs whatever the client has written.
     const std::string_view named = channel->find("peer").value_or("");
     const std::string owner(port::is_peer_name(named) ? named : "");
+    const bool is_outside = channel->find(kOutsideKey).has_value();
+    channel->erase(kOutsideKey);
     channel->erase(kPeerRoleKey);
     if (is_plain || channel->find("ats") == "false") {
         channel->erase("peer");
     } else {
         channel->set("peer", rule_for_owner(options, owner));
     }
-    return {owner, channel->text(), !logged_tenant(logged).empty()};
+    return {owner, channel->text(), !logged_tenant(logged).empty(), is_outside};
 }
 
 }  // namespace fulmar::cluster

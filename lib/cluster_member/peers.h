@@ -56,13 +56,15 @@ enum class Right : std::uint8_t {
 
 /// Returns a client's response channel in the form that is logged: any `peer=` parameter is replaced by the
 /// name of `peer`, and a tenant's is marked as such. Returns nothing if the channel is invalid or cannot lead
-/// to that peer.
-[[nodiscard]] std::optional<std::string> logged_channel(std::string_view asked, const LinkPeer* peer);
+/// to that peer.  is_outside: An OutsideAuthenticator decides about the session, which is marked too.
+[[nodiscard]] std::optional<std::string> logged_channel(
+    std::string_view asked, const LinkPeer* peer, bool is_outside = false);
 
 struct SessionWay {
     std::string owner;
     std::string channel;  ///< the response channel to use on this member's driver
     bool is_tenant = false;
+    bool is_outside = false;
 };
 [[nodiscard]] SessionWay session_way(const MemberOptions& options, const std::string& logged);
 

@@ -138,6 +138,8 @@ struct MemberHealth {
     std::int64_t awaited_session = 0;
     /// The container's service wrote nothing to the newest snapshot, and is not declared to have no state.
     bool is_snapshot_empty = false;
+    /// Clients log in through another program, which does not answer.
+    bool is_authenticator_silent = false;
     /// The other members whose addresses this one knows.
     std::vector<PeerHealth> peers;
     int voters = 0;
@@ -408,6 +410,9 @@ inline constexpr auto kHealthFacts = std::to_array<HealthFact>({
     {&MemberHealth::is_snapshot_empty, 7576, "Cluster snapshot empty", "fulmar_cluster_snapshot_empty",
         "1 if a Java service wrote nothing to its member's newest snapshot.",
         {.trouble = health::Kind::kSnapshotEmpty}},
+    {&MemberHealth::is_authenticator_silent, 7577, "Cluster authenticator silent",
+        "fulmar_cluster_authenticator_silent", "1 while a member's Java authenticator does not answer.",
+        {.trouble = health::Kind::kAuthenticatorSilent}},
 });
 
 /// Returns the type id of a field's counter. It does not compile for a field without a row.

@@ -1,14 +1,16 @@
 // The stand-in or its caller as a process, with the arguments and the output of
-// tests/interop/programs/Tally.java. usage: tally container DRIVER_DIR FOLDER BALLAST | tally caller
-// DRIVER_DIR ID=HOST:PORT,... The container obeys the files `major`, `hang`, `throw`, `fail-start`,
-// `fail-snapshot` and `write-nothing` in its folder, and writes its terms' versions to the file `versions`
-// there.
+// tests/interop/programs/Tally.java. usage: tally container DRIVER_DIR FOLDER BALLAST
+//        tally caller DRIVER_DIR ID=HOST:PORT,...
+//        tally login DRIVER_DIR ID=HOST:PORT,... STREAM CREDENTIALS [RESPONSE...]
+// The container obeys the files `major`, `hang`, `throw`, `fail-start`, `fail-snapshot`, `write-nothing` and
+// `authenticate` in its folder. It writes the files `versions`, of its terms, and `principal` there.
 #include <cstdio>
 #include <filesystem>
 #include <fmt/format.h>
 #include <fstream>
 
 #include "fulmar/idle.h"
+#include "tests/container/authenticator.h"
 #include "tests/container/caller.h"
 #include "tests/container/stand_in.h"
 
@@ -41,13 +43,22 @@ void run_container(Client& client, const std::filesystem::path& folder, std::siz
     std::ifstream(folder / "major") >> habits.major;
     StandIn container(client, habits);
     bool hangs = false;
+    Authenticator authenticator(client);
+    bool authenticates = false;
+    std::string principal;
     std::size_t terms = 0;
     run(
-        client, [&] { return container.has_ended() ? -1
-                             : hangs               ? 0
-                                                   : container.poll(); },
+        client,
+        [&] {
+            const int logins = authenticates ? authenticator.poll() : 0;
+            return container.has_ended() ? -1 : logins + (hangs ? 0 : container.poll());
+        },
         [&] {
             hangs = exists(folder / "hang");
+            authenticates = exists(folder / "authenticate");
+            if (std::exchange(principal, container.principal()) != container.principal()) {
+                std::ofstream(folder / "principal") << principal;
+            }
             habits.fails_snapshot = exists(folder / "fail-snapshot");
             habits.throws = exists(folder / "throw");
             habits.ballast = ballast + (habits.throws ? 100'000 : 0);  // Its state differs from then on.
@@ -72,6 +83,30 @@ void run_caller(Client& client, const std::string& members) {
         [&] { return fmt::format(R"({{"answered":{},"is_sound":{}}})", caller.answered, caller.is_sound); });
 }
 
+/// Prints the challenges and the outcome, and keeps its session.
+void run_login(Client& client, std::span<const std::string> words) {
+    ClusterClientOptions options;
+    options.ingress_endpoints = words[0];
+    options.ingress_stream_id = std::stoi(words[1]);
+    std::size_t next = 2;
+    const auto shown = [&](std::size_t index) {
+        return with_bytes({}, index < words.size() ? std::as_bytes(std::span(words[index])) : View());
+    };
+    options.credentials.initial = [&] { return shown(2); };
+    options.credentials.on_challenge = [&](View challenge) {
+        fmt::print("challenge {}\n",
+            std::string_view(reinterpret_cast<const char*>(challenge.data()), challenge.size()));
+        return shown(++next);
+    };
+    const auto session = ClusterClient::connect(client, options);
+    if (!session) {
+        return fmt::print("refused: {}\n", session.error().message);
+    }
+    run(
+        client, [&] { return (*session)->poll(client.now()); },
+        [&] { return std::string((*session)->is_open() ? "logged in" : "ended"); });
+}
+
 }  // namespace
 
 int main(int argc, char** argv) {
@@ -84,6 +119,8 @@ int main(int argc, char** argv) {
         std::fprintf(stderr, "%s\n", client.error().message.c_str());
     } else if (words.at(0) == "container") {
         run_container(**client, words.at(2), std::stoul(words.at(3)));
+    } else if (words.at(0) == "login") {
+        run_login(**client, std::span(words).subspan(2));
     } else {
         run_caller(**client, words.at(2));
     }

@@ -163,6 +163,7 @@ void StandIn::on_entry(View entry, std::int64_t position) {
         expect(tally_.sessions.insert(subject).second, "a session opens twice");
         expect(text_at(entry, 44) == "aeron:ipc", "a session has its client's channel");
         answer_stream_ = at<std::int32_t>(entry, 40);
+        principal_ = text_at(entry, 48 + text_at(entry, 44).size());
     } else if (kind == kClosed) {
         expect(tally_.sessions.erase(subject) == 1, "an unknown session closes");
     } else if (kind == kNewTerm) {

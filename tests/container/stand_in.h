@@ -37,6 +37,8 @@ class StandIn {
     [[nodiscard]] bool has_loaded() const { return has_loaded_; }
     /// The appVersion of each term that it has seen.
     [[nodiscard]] const std::vector<std::int32_t>& versions() const { return versions_; }
+    /// That of the last session that has opened.
+    [[nodiscard]] const std::string& principal() const { return principal_; }
     [[nodiscard]] bool has_closed(std::int64_t session) const { return closed_.contains(session); }
     /// The member has freed its counter, or the start has failed.
     [[nodiscard]] bool has_ended() const { return has_ended_; }
@@ -72,6 +74,7 @@ class StandIn {
     void take_snapshot();
     void load_snapshot();
     void read_snapshot(Image& image);
+    void read_imported(const std::vector<Message>& messages);
 
     Client& client_;
     const Habits& habits_;
@@ -93,6 +96,7 @@ class StandIn {
     int burst_sent_ = 0;
     client::PendingCounter errors_;
     std::vector<std::int32_t> versions_;
+    std::string principal_;
     std::map<std::int64_t, std::size_t> closed_;  // the number of terms before each session was closed
 
     Outlet archive_;

@@ -1,5 +1,6 @@
 // How the stand-in uses the member's archive.
 #include <algorithm>
+#include <numeric>
 
 #include "tests/container/stand_in.h"
 
@@ -121,14 +122,20 @@ void StandIn::load_snapshot() {
 
 /// Like many services, it stops at the first empty poll.
 void StandIn::read_snapshot(Image& image) {
-    Message state;
-    FragmentAssembler parts(
-        [&state](View part, const Header& /*header*/) { state = with_bytes(std::move(state), part); });
+    std::vector<Message> messages;
+    FragmentAssembler parts([&messages](View part, const Header& /*header*/) {
+        messages.emplace_back(part.begin(), part.end());
+    });
     while (image.poll(parts, 100) > 0) {
     }
     if (habits_.writes_nothing) {
         return;
     }
+    // Its own snapshots begin with a position, which is a multiple of 32.
+    if (!messages.empty() && at<std::uint16_t>(messages[0], 0) % 32 != 0) {
+        return read_imported(messages);
+    }
+    const Message state = std::accumulate(messages.begin(), messages.end(), Message{}, with_bytes);
     has_loaded_ = !state.empty() && at<std::size_t>(state, state.size() - 8) == state.size() - 8;
     if (!has_loaded_) {
         return expect(false, "a snapshot is incomplete");
@@ -142,6 +149,25 @@ void StandIn::read_snapshot(Image& image) {
         }
     }
     expect(tally_.position == position_, "a snapshot is of another position");
+}
+
+/// Aeron's container has written two markers with its sessions between them, and Tally.java one message.
+void StandIn::read_imported(const std::vector<Message>& messages) {
+    for (std::size_t i = 1; i + 2 < messages.size(); ++i) {
+        tally_.sessions.insert(at(messages[i], 8));
+        answer_stream_ = at<std::int32_t>(messages[i], 16);
+        expect(text_at(messages[i], 20) == "aeron:ipc", "a session has its client's channel");
+    }
+    const auto number = [&state = messages.back()](std::size_t index) {
+        return static_cast<std::int64_t>(__builtin_bswap64(at<std::uint64_t>(state, 8 * index)));
+    };
+    tally_.position = position_;
+    tally_.requests = number(2);
+    tally_.messages = number(3);
+    for (std::size_t index = 4; index < messages.back().size() / 8; ++index) {
+        tally_.timers.insert(number(index));
+    }
+    has_loaded_ = true;
 }
 
 }  // namespace fulmar::container

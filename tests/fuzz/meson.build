@@ -4,6 +4,7 @@
 #   CXX=clang++ meson setup build-fuzz -Dfuzz=true
 #   build-fuzz/tests/fuzz/frame_fuzz -max_total_time=60 tests/fuzz/corpus/frame
 fuzz_targets = {
+    'aeron_state': [cluster_bridge_dep],
     'archive_files': [archive_dep],
     'bridge': [cluster_bridge_dep],
     'cluster_snapshot': [sequencer_leader_dep, cluster_services_dep],

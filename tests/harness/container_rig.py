@@ -116,11 +116,14 @@ class ContainerCluster(Cluster):
         self.caller.kill()
         for member in self.members:
             shutil.rmtree(member.dir)
+        self.restore_from(saved)
+        self.start_pairs()
+
+    def restore_from(self, saved):
         restored = run([FULMAR, 'backup', 'restore', saved, '--to', 'end',
                         *(f'--member={member.id}={member.dir}' for member in self.members)], 90)
         assert restored.returncode == 0, restored.output()
         assert 'services = ["aeron"], time-unit = "ms"' in restored.stdout, restored.output()
-        self.start_pairs()
 
     def live_through(self, rounds):
         """Killed leaders, transfers, an install, a restart of all, and a restore. Returns the last state."""

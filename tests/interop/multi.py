@@ -110,8 +110,8 @@ def java_program(bench, name, settings=()):
     if shutil.which('javac') is None:
         raise Skipped('no javac')
     source = os.path.join(HERE, 'programs', name + '.java')
-    compiled = subprocess.run(['javac', '-nowarn', '-cp', ARGUMENTS.java, '-d', bench.scratch, source], text=True,
-                              capture_output=True)
+    compiled = subprocess.run(['javac', '-nowarn', '-cp', ARGUMENTS.java, '-d', bench.scratch, '-sourcepath',
+                               f'{HERE}/programs:{HERE}/../../apps/manual', source], text=True, capture_output=True)
     if 'package io.aeron.archive does not exist' in compiled.stderr:
         raise Skipped('no archive in --java')
     need(compiled.returncode == 0, compiled.stderr)

@@ -101,6 +101,11 @@ public class ClusterEchoNode implements ClusteredService
                 .clusterDir(new File(args[0])).clusteredService(new ClusterEchoNode()));
             return;
         }
+        runMember(new ClusterEchoNode(), args);
+    }
+
+    static void runMember(final ClusteredService clusteredService, final String... args)
+    {
         final int member = Integer.parseInt(args[0]);
         final String own = args[1].split(",")[member];
         final File clusterDir = new File(args[2], "cluster-" + member);
@@ -122,7 +127,7 @@ public class ClusterEchoNode implements ClusteredService
             .archiveContext(archiveClient.clone());
         final ClusteredServiceContainer.Context service = new ClusteredServiceContainer.Context()
             .clusterDir(clusterDir)
-            .clusteredService(new ClusterEchoNode())
+            .clusteredService(clusteredService)
             .archiveContext(archiveClient.clone());
 
         try (ShutdownSignalBarrier ended = new ShutdownSignalBarrier();

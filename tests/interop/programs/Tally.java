@@ -1,6 +1,7 @@
 // The service of tests/container/tally.h in Aeron's own container, or its caller. Both use the driver in aeron.dir, and print
 // their state as a line of JSON whenever it has changed.
-// usage: Tally container FOLDER BALLAST | Tally caller ID=HOST:PORT,...
+// usage: Tally container FOLDER BALLAST | Tally caller ID=HOST:PORT,... | Tally member ID ID=HOST:PORT,... DIR
+// The last is a whole member of a stock cluster, as ClusterEchoNode is.
 
 import io.aeron.Aeron;
 import io.aeron.ExclusivePublication;
@@ -30,6 +31,8 @@ public class Tally implements ClusteredService
     private final UnsafeBuffer bytes = new UnsafeBuffer(new byte[1 << 20]);
     private final Set<Long> timers = new TreeSet<>();
     private final long ballast;
+    /** A stock member takes no answer for a client that has left. */
+    private static boolean isStock;
     private Cluster cluster;
     private long position, hash, requests, messages, loaded = -1, printAt;
     private String fault = "", printed = "";
@@ -70,7 +73,7 @@ public class Tally implements ClusteredService
         insist(() -> cluster.scheduleTimer(requests, timestamp + requests % 20));
         bytes.putLong(0, requests);
         insist(() -> cluster.offer(bytes, 0, Long.BYTES + length) > 0);
-        insist(() -> session.offer(buffer, offset, length) > 0);
+        insist(() -> session.offer(buffer, offset, length) > 0 || isStock);
         insist(() -> length > 0 || cluster.closeClientSession(session.id()));
     }
 
@@ -148,6 +151,8 @@ public class Tally implements ClusteredService
 
     public void onTerminate(final Cluster cluster)
     {
+        doBackgroundWork(printAt);
+        System.err.println("terminated");
     }
 
     static class Caller implements EgressListener
@@ -195,6 +200,12 @@ public class Tally implements ClusteredService
 
     public static void main(final String[] args)
     {
+        if (args[0].equals("member"))
+        {
+            isStock = true;
+            ClusterEchoNode.runMember(new Tally(0), args[1], args[2], args[3]);
+            return;
+        }
         if (args[0].equals("container"))
         {
             ClusteredServiceContainer.launch(new ClusteredServiceContainer.Context()

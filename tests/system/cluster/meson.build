@@ -35,3 +35,5 @@ foreach cases : ['Life', 'State', 'Outages', 'Mistakes']
     test('system cluster container ' + cases.to_lower(), system_python, args: [files('container.py'), cases], env: system_env,
         depends: [fulmard_exe, fulmar_node_exe, fulmar_exe, tally_exe], timeout: 300, kwargs: side_by_side)
 endforeach
+test('system cluster moving in', system_python, args: files('moving_in.py'), env: system_env,
+    depends: [fulmard_exe, fulmar_node_exe, fulmar_exe, tally_exe], timeout: 300, kwargs: side_by_side)

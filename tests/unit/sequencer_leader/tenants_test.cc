@@ -208,6 +208,15 @@ TEST_CASE("sequencer_leader: the log tells each leader which sessions are tenant
     CHECK_FALSE(way_of({"a.gateway.x", LinkRole::kGateway}, "|peer-role=tenant").is_tenant);
 }
 
+TEST_CASE(
+    "sequencer_leader: the log tells each leader which sessions an outside authenticator has accepted") {
+    const std::string asked = "aeron:udp?endpoint=a:1";
+    const auto way = cluster::session_way({}, cluster::logged_channel(asked, nullptr, true).value());
+    CHECK(way.is_outside);
+    CHECK(way.channel == asked);
+    CHECK(cluster::logged_channel(asked + "|outside-login=true", nullptr) == asked);
+}
+
 TEST_CASE("sequencer_leader: an inbox has short frames, unless its gateway has named a length") {
     MemberOptions options;
     options.answer_mtu = 1408;

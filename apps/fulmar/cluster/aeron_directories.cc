@@ -1,0 +1,160 @@
+#include "apps/fulmar/cluster/aeron_directories.h"
+
+#include <fmt/format.h>
+
+#include "apps/fulmar/archive_directory.h"
+#include "apps/fulmar/archive_storage.h"
+#include "apps/fulmar/work_progress.h"
+#include "archive/checksum.h"
+#include "archive/segment_check.h"
+#include "cluster/mark_file.h"
+#include "drivers/memory_map/file_memory_map.h"
+
+namespace fulmar::cli {
+namespace {
+
+using AeronPart = bridge::AeronState::Part;
+
+/// Aeron takes a mark file for alive so long.
+constexpr std::int64_t kAeronMarkLivesMs = 10'000;
+
+/// The file may be elsewhere or of an older layout. Then only the open term shows that the member runs.
+Status check_not_running(const std::string& cluster_dir) {
+    const auto mark = drivers::FileMemoryMap().open(cluster_dir + "/cluster-mark.dat", false);
+    if (!mark) {
+        return Done{};
+    }
+    const auto header = sbe::Decoder<cluster::MarkFileHeader>::decode((*mark)->bytes());
+    if (header &&
+        header->get<"activityTimestamp">() > drivers::SystemClock().epoch_ms() - kAeronMarkLivesMs) {
+        return fail(ErrorCode::kGeneric,
+            fmt::format("its member is running, or did so within the last 10 s: {}", bridge::kShutDownAgain));
+    }
+    return Done{};
+}
+
+Result<bridge::AeronSnapshot> snapshot_in(const std::string& cluster_dir) {
+    FULMAR_TRY_VOID(check_not_running(cluster_dir));
+    const auto list = drivers::FileMemoryMap().open(cluster_dir + "/" + bridge::kRecordingLogName, false);
+    if (!list) {
+        return fail(ErrorCode::kGeneric,
+            list.error().message + "; give the consensus module's clusterDir as --cluster-dir");
+    }
+    return bridge::find_snapshot((*list)->bytes());
+}
+
+class AeronRecordings {
+  public:
+    AeronRecordings(ArchiveDirectory directory, ArchiveStorage storage, bridge::AeronState& state)
+        : directory_(std::move(directory)), storage_(std::move(storage)), state_(state) {}
+
+    /// Without `from` it reads the whole recording, which must reach `least_end`.
+    Status read(
+        AeronPart part, std::int64_t id, std::optional<std::int64_t> from = {}, std::int64_t least_end = 0) {
+        const std::size_t index = directory_.catalog().find(id);
+        if (index == directory_.catalog().size()) {
+            return fail(ErrorCode::kGeneric, "the catalog lacks it: give both directories of one member");
+        }
+        recording_ = directory_.catalog().at(index);
+        FULMAR_TRY(shape, archive::SegmentShape::of(recording_));
+        std::int64_t position = from.value_or(recording_.start_position);
+        const std::int64_t end = directory_.end_position(recording_);
+        if (position < recording_.start_position || position % wire::kFrameAlignment != 0 ||
+            end < least_end) {
+            return damaged("it lacks positions that recording.log names");
+        }
+        FULMAR_TRY_VOID(state_.begin(part, shape.mtu));
+        has_frame_checksums_.reset();
+        for (const std::int64_t first = position; position < end;) {
+            progress_.show(fmt::format("reading recording {}", id),
+                static_cast<std::uint64_t>(position - first), static_cast<std::uint64_t>(end - first));
+            FULMAR_TRY(next, read_segment(shape, position, end));
+            position = next;
+        }
+        return state_.end();
+    }
+
+  private:
+    static Unexpected<Error> damaged(const std::string& why) {
+        return fail(ErrorCode::kGeneric, why + ": import another member's directories");
+    }
+
+    /// Returns the position after it.
+    Result<std::int64_t> read_segment(
+        const archive::SegmentShape& shape, std::int64_t position, std::int64_t end) {
+        const std::int64_t base = archive::segment_base(
+            recording_.start_position, position, shape.term_length, shape.segment_length);
+        const std::int64_t until = std::min(end, base + shape.segment_length);
+        const std::string name = archive::segment_name(recording_.id, base);
+        const auto mapping = directory_.map(recording_.id, base);
+        if (!mapping) {
+            return damaged(mapping.error().message);
+        }
+        // Only our own archive has left checksums beside the segment.
+        archive::SegmentCheck check(storage_.hub(), {.recording_id = recording_.id,
+                                                        .shape = shape,
+                                                        .base = base,
+                                                        .from = position,
+                                                        .until = until,
+                                                        .session_id = recording_.session_id});
+        storage_.run(check);
+        if (check.has_sidecar() && !check.faults().empty()) {
+            return damaged(check.faults().front().why);
+        }
+        const std::span<const std::byte> bytes = (*mapping)->bytes();
+        if (std::ssize(bytes) < shape.segment_length ||
+            archive::walk_segment(shape, base, position, bytes).position < until) {
+            return damaged(name + " is damaged or cut short");
+        }
+        while (position < until) {
+            const wire::DataHeader header = wire::read_data_header(bytes.data() + (position - base));
+            const auto frame = bytes.subspan(static_cast<std::size_t>(position - base),
+                static_cast<std::size_t>(wire::align_frame(header.frame_length)));
+            if (header.type == wire::FrameType::kData) {
+                const bool matches = archive::frame_checksum_matches(frame);
+                has_frame_checksums_ = has_frame_checksums_.value_or(matches);
+                if (*has_frame_checksums_ && !matches) {
+                    return damaged(fmt::format(
+                        "the frame at position {} of {} does not match its checksum", position, name));
+                }
+                FULMAR_TRY_VOID(state_.take(frame));
+            }
+            position += std::ssize(frame);
+        }
+        return position;
+    }
+
+    const ArchiveDirectory directory_;
+    ArchiveStorage storage_;
+    bridge::AeronState& state_;
+    archive::Recording recording_;
+    std::optional<bool> has_frame_checksums_;  // The recording's first frame tells.
+    WorkProgress progress_;
+};
+
+}  // namespace
+
+Result<AeronMember> read_aeron_member(const std::string& cluster_dir, const std::string& archive_dir) {
+    const auto found = snapshot_in(cluster_dir);
+    if (!found) {
+        return fail(ErrorCode::kGeneric, "cannot import " + cluster_dir + ": " + found.error().message);
+    }
+    FULMAR_TRY(directory, ArchiveDirectory::open(archive_dir));
+    FULMAR_TRY(storage, ArchiveStorage::open(archive_dir, true));
+    AeronMember member{*found, std::make_unique<bridge::AeronState>(*found)};
+    AeronRecordings recordings(std::move(directory), std::move(storage), *member.state);
+    const auto named = [&](const char* what, std::int64_t id, const Status& read) -> Status {
+        return read ? read
+                    : fail(ErrorCode::kGeneric, fmt::format("cannot import {}, recording {} of {}: {}", what,
+                                                    id, archive_dir, read.error().message));
+    };
+    FULMAR_TRY_VOID(named("the consensus module's snapshot", found->of_module,
+        recordings.read(AeronPart::kModule, found->of_module)));
+    FULMAR_TRY_VOID(named("the service's snapshot", found->of_service,
+        recordings.read(AeronPart::kService, found->of_service)));
+    FULMAR_TRY_VOID(named("the log", found->of_log,
+        recordings.read(AeronPart::kLog, found->of_log, found->position, found->log_end)));
+    return member;
+}
+
+}  // namespace fulmar::cli

@@ -1,0 +1,99 @@
+#include "cluster_bridge/recording_log.h"
+
+#include <algorithm>
+#include <string>
+#include <tuple>
+#include <vector>
+
+#include "base/bytes.h"
+
+namespace fulmar::bridge {
+namespace {
+
+/// An invalid entry has the sign bit set.
+enum EntryType : std::int32_t { kTermEntry = 0, kSnapshotEntry = 1, kStandbyEntry = 2 };
+constexpr std::int32_t kRemovedEntry = -1;
+constexpr std::int32_t kModuleId = -1;
+constexpr std::size_t kEntryLength = 48;
+constexpr std::size_t kEntryAlignment = 64;
+
+struct LogEntry {
+    explicit LogEntry(const std::byte* at)
+        : recording(base::load_le<std::int64_t>(at, 0)),
+          term(base::load_le<std::int64_t>(at, 8)),
+          position(base::load_le<std::int64_t>(at, 24)),
+          time(base::load_le<std::int64_t>(at, 32)),
+          service(base::load_le<std::int32_t>(at, 40)),
+          type(base::load_le<std::int32_t>(at, 44)) {}
+
+    std::int64_t recording;
+    std::int64_t term;
+    std::int64_t position;  // A term has -1 until it has ended.
+    std::int64_t time;
+    std::int32_t service;
+    std::int32_t type;
+};
+
+Unexpected<Error> refuse_log(const std::string& why) {
+    return fail(ErrorCode::kGeneric, why + ": " + kShutDownAgain);
+}
+
+Result<std::vector<LogEntry>> valid_entries(Bytes file) {
+    std::vector<LogEntry> entries;
+    for (std::size_t at = 0; at + kEntryLength <= file.size();) {
+        const LogEntry entry(file.data() + at);
+        const std::int32_t type = entry.type & INT32_MAX;
+        if (type > kStandbyEntry && entry.type != kRemovedEntry) {
+            return fail(ErrorCode::kGeneric,
+                std::string(kRecordingLogName) + " has an entry of the unknown type " + std::to_string(type) +
+                    ", so it is damaged or newer than Aeron 1.53: import another member's directories, or use a newer Fulmar");
+        }
+        if (entry.type >= 0) {
+            entries.push_back(entry);
+        }
+        at += kEntryLength;
+        if (type == kStandbyEntry && at + sizeof(std::uint32_t) <= file.size()) {
+            at += sizeof(std::uint32_t) + base::load_le<std::uint32_t>(file.data(), at);  // an endpoint
+        }
+        at = base::align_up(at, kEntryAlignment);
+    }
+    return entries;
+}
+
+}  // namespace
+
+Result<AeronSnapshot> find_snapshot(Bytes recording_log) {
+    FULMAR_TRY(entries, valid_entries(recording_log));
+    std::ranges::stable_sort(
+        entries, {}, [](const LogEntry& each) { return std::tuple(each.term, each.position); });
+    const auto term = std::ranges::find(entries.rbegin(), entries.rend(), kTermEntry, &LogEntry::type);
+    if (term == entries.rend() || term->position < 0) {
+        return refuse_log("no shutdown has ended this member's last term, so it may lack later requests");
+    }
+    const auto module = std::ranges::find_if(entries.rbegin(), entries.rend(),
+        [](const LogEntry& each) { return each.type == kSnapshotEntry && each.service == kModuleId; });
+    if (module == entries.rend() || module->position <= 0 || module->position > term->position ||
+        module->term < 0) {
+        return refuse_log("this member has no valid snapshot");
+    }
+    AeronSnapshot found{.position = module->position,
+        .term = module->term,
+        .time = module->time,
+        .of_module = module->recording,
+        .of_log = term->recording,
+        .log_end = term->position};
+    for (const LogEntry& each : entries) {
+        const bool is_part = each.type == kSnapshotEntry && each.position == found.position;
+        if (is_part && each.service > 0) {
+            return fail(ErrorCode::kGeneric,
+                "the cluster has several services, and a member runs only one: combine them first, or keep Aeron's consensus module on fulmar-archive");
+        }
+        found.of_service = is_part && each.service == 0 ? each.recording : found.of_service;
+    }
+    if (found.of_service < 0) {
+        return refuse_log("the last snapshot lacks the service's part");
+    }
+    return found;
+}
+
+}  // namespace fulmar::bridge
