@@ -36,6 +36,9 @@ constexpr std::array kLanguages{
     Language{"java", "bank-java",
         "an application (Bank.java), a gateway (Teller.java) and a test (java -cp bank.jar BankTest)",
         "    sh build.sh\n    fulmar dev -- java -jar bank.jar\n"},
+    Language{"rust", "bank-rust",
+        "an application (src/main.rs), a gateway (src/bin/teller.rs) and a test (cargo test)",
+        "    cargo build\n    fulmar dev -- target/debug/bank\n"},
 };
 constexpr std::array kStreamLanguages{
     Language{"cpp", "stream", "a publisher, a subscriber, their message (quote.h) and a test (make check)",
@@ -46,6 +49,9 @@ constexpr std::array kStreamLanguages{
     Language{"java", "stream-java",
         "a publisher, a subscriber, their message (Quote.java) and a test (java -cp quotes.jar StreamTest)",
         "    sh build.sh\n    java -cp quotes.jar Subscriber &\n    java -cp quotes.jar Publisher\n"},
+    Language{"rust", "stream-rust",
+        "a publisher, a subscriber, their message (src/lib.rs) and a test (cargo test)",
+        "    cargo build\n    target/debug/subscriber &\n    target/debug/publisher\n"},
 };
 constexpr std::array kFeedLanguages{
     Language{"cpp", "feed", "a feed handler, an exchange, their protocol (mold.h) and a test (make check)",
@@ -53,6 +59,30 @@ constexpr std::array kFeedLanguages{
 };
 /// The Makefile uses these for something else.
 constexpr std::array kMakeNames{"all", "check", "clean", "makefile", "gnumakefile"};
+/// Cargo refuses a program with one of these names, or confuses it with the crate.
+constexpr std::array kCargoNames{"build", "deps", "examples", "incremental", "fulmar"};
+/// How the Rust examples name the crate.
+constexpr std::string_view kCrateInExamples = R"("../../../drivers/bindings/rust")";
+
+/// Returns the folder of the Rust crate as a TOML string. It is in this program's installation or checkout.
+Result<std::string> find_crate() {
+    std::error_code unknown;
+    const std::filesystem::path program = std::filesystem::read_symlink("/proc/self/exe", unknown);
+    for (std::filesystem::path above = program; above.has_relative_path();) {
+        above = above.parent_path();
+        for (const char* place : {"share/fulmar/rust", "drivers/bindings/rust"}) {
+            if (std::filesystem::exists(above / place / "Cargo.toml", unknown)) {
+                return nlohmann::json((above / place).string())
+                    .dump(-1, ' ', false, nlohmann::json::error_handler_t::replace);
+            }
+        }
+    }
+    return fail(ErrorCode::kGeneric,
+        fmt::format(
+            "a Rust project needs Fulmar's crate, and the installation of {} has no share/fulmar/rust: "
+            "install Fulmar's tarball, or run `meson install`",
+            program.string()));
+}
 
 /// Turns `order-book` into `OrderBook`.
 std::string class_name(std::string_view name) {
@@ -71,10 +101,11 @@ struct ProjectNames {
     std::string application;  ///< of "bank" with its quotes
     std::string file;         ///< of any other `bank`
     std::string type;         ///< of `Bank`
+    std::string crate{kCrateInExamples};
 
     [[nodiscard]] std::string applied_to(std::string_view text) const {
-        const std::array<std::pair<std::string_view, std::string>, 3> changes{
-            {{"\"bank\"", '"' + application + '"'}, {"bank", file}, {"Bank", type}}};
+        const std::array<std::pair<std::string_view, std::string>, 4> changes{{{kCrateInExamples, crate},
+            {"\"bank\"", '"' + application + '"'}, {"bank", file}, {"Bank", type}}};
         std::string out;
         while (!text.empty()) {
             const auto* change =
@@ -110,6 +141,11 @@ ProjectNames names_for(const std::string& name, const Language& language) {
         std::ranges::replace(names.file, '-', '_');
         names.file += names.file == "fulmar" || is_taken_in_python(names.file) ? "_app" : "";
     }
+    if (language.name == "rust") {
+        names.file = config::to_lower(name);
+        names.file += std::ranges::count(kCargoNames, names.file) > 0 ? "-app" : "";
+        names.type += names.type == "Self" ? "App" : "";
+    }
     if (language.name != "cpp" && names.type != "Bank" &&
         (example_has_word(language, names.type) || (is_python && is_taken_in_python(names.type)))) {
         names.type += "App";
@@ -132,6 +168,7 @@ Result<std::vector<std::string>> write_project(const ProjectNames& names, const 
             continue;
         }
         const std::string path = name + "/" + names.applied_to(file.name);
+        std::filesystem::create_directories(std::filesystem::path(path).parent_path(), error);
         if (!(std::ofstream(path) << names.applied_to(file.text) << std::flush)) {
             std::filesystem::remove_all(name, error);
             return fail(ErrorCode::kGeneric, path + " cannot be written: make room on the disk");
@@ -171,7 +208,14 @@ int run_new(
         !valid) {
         return report("new", valid.error(), kExitUsage);
     }
-    const ProjectNames names = names_for(name, language);
+    ProjectNames names = names_for(name, language);
+    if (language.name == "rust") {
+        const auto crate = find_crate();
+        if (!crate) {
+            return report("new", crate.error());
+        }
+        names.crate = *crate;
+    }
     const auto files = write_project(names, language);
     if (!files) {
         return report("new", files.error());
