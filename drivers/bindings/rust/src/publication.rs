@@ -93,7 +93,7 @@ impl Publication {
     ) -> Result<u64> {
         self.client.retry(timeout, || attempt(self.handle.raw).map(Offer::position))?.ok_or_else(|| {
             let obstacle = Error::last(ffi::BACK_PRESSURED);
-            Error::new(ErrorKind::TimedOut, format!("{failure} within {timeout:?}: {obstacle}"))
+            Error::new(ErrorKind::TimedOut, format!("{failure} within {} ms: {obstacle}", timeout.as_millis()))
         })
     }
 }

@@ -65,7 +65,7 @@ fn a_message_that_is_not_taken_says_why() {
     assert_eq!(unheard.offer("hello").unwrap(), Offer::NotConnected);
     let error = unheard.send("hello", Duration::from_millis(1)).unwrap_err();
     assert_eq!(error.kind(), ErrorKind::TimedOut);
-    assert!(error.to_string().contains("within 1ms: the stream has no subscriber"), "{error}");
+    assert!(error.to_string().contains("within 1 ms: the stream has no subscriber"), "{error}");
 }
 
 #[test]
