@@ -12,3 +12,15 @@ if rustc_exe.found() and get_option('b_sanitize') == 'none'
     test('system rust', isolated, args: files('rust.py'), env: rust_env,
         depends: [fulmard_exe, fulmar_exe, fulmar_node_exe, rust_programs], timeout: 300, kwargs: side_by_side)
 endif
+
+# Cargo builds the crate during these tests, in their own folders. They install what has the tag devel.
+if rustc_exe.found() and find_program('cargo', required: false).found() and get_option('b_sanitize') == 'none'
+    crate_env = system_env
+    crate_env.set('FULMAR_BUILD', meson.project_build_root())
+    foreach name, classes : {'crate': ['Declarations', 'OwnTests'], 'projects': ['Projects']}
+        test('bindings rust ' + name, isolated, args: [files('crate.py'), classes], env: crate_env,
+            depends: [fulmard_exe, fulmar_exe, fulmar_node_exe, fulmar_archive_exe, public_headers, fulmar_lib, fulmar_sequencer_lib,
+                fulmar_driver_lib, fulmar_socket_driver_lib, fulmar_c_lib],
+            timeout: 600, kwargs: side_by_side)
+    endforeach
+endif

@@ -1,4 +1,4 @@
-"""The example in Rust: it serves as its first lines say, its structs are the header's, and no panic reaches the library."""
+"""The released fulmar.rs: its example serves, its structs are the header's, and no panic reaches the library."""
 import os
 import pathlib
 import subprocess
