@@ -8,7 +8,8 @@ python3-fulmar        the wheel's files, for Debian's Python
 libfulmar-java        the jar, its sources and its POM
 fulmar-dbgsym         what a debugger needs of the programs and the shared library
 
-It also leaves the wheel, the jar, the POM, and a tarball of all this with its own DPDK, for other distributions."""
+It also leaves the wheel, the jar, the POM, and a tarball of all this with its own DPDK, for other distributions.
+With --image it makes an OCI image of that tarball, for containers."""
 from __future__ import annotations
 
 import argparse
@@ -22,6 +23,7 @@ import sys
 import tempfile
 import zipfile
 
+from image import write_image
 from manuals import completion, manual
 from staging import install_into, output_of
 from tarball import cipher_library, write_tarball
@@ -233,14 +235,21 @@ def main() -> None:
     parser.add_argument('--out', default='packages', metavar='DIR', help='where to put them [packages]')
     parser.add_argument('--no-build', action='store_true', help='take the newer programs of build/ and build-debug/')
     parser.add_argument('--no-debian', action='store_true', help='make only the tarball, the wheel and the jar')
+    parser.add_argument('--image', action='store_true', help="also make an OCI image; it fetches Debian from apt's sources")
+    parser.add_argument('--base', type=pathlib.Path, metavar='FILE',
+                        help="the image's Debian as a tar file; it is made if it is missing, and reused otherwise")
     arguments = parser.parse_args()
+    if arguments.base and not (arguments.image and arguments.base.parent.is_dir()):
+        parser.error('--base needs --image, and a file in a folder that exists')
     built = [folder for folder in (ROOT / 'build-debug', ROOT / 'build') if (folder / 'bin/fulmar').exists()]
     build = ROOT / 'build-debug'
     if arguments.no_build:
         build = max(built, key=lambda folder: (folder / 'bin/fulmar').stat().st_mtime, default=ROOT / 'build')
     if not arguments.no_build:
-        subprocess.run([ROOT / 'scripts/setup', '--bindings'], check=True)
+        subprocess.run([ROOT / 'scripts/setup', '--bindings', '--docs', *['--image'] * arguments.image], check=True)
         subprocess.run([ROOT / 'scripts/build', 'debug', '--', 'build.ninja'], check=True)
+    if not shutil.which('doxygen'):
+        sys.exit("scripts/package: the tarball's API reference needs doxygen, which is missing; run scripts/setup --docs")
     wheel, jar = binding(build, 'python/*.whl'), binding(build, 'java/fulmar.jar')
     if not arguments.no_build:
         targets = [os.path.relpath(file.resolve(), build.resolve()) for file in (wheel, jar, jar.with_stem('fulmar-sources'))]
@@ -250,7 +259,10 @@ def main() -> None:
     number = version()
     if not arguments.no_debian:
         write_debian_packages(build, wheel, jar, to, number)
-    print(os.path.relpath(write_tarball(build, f'fulmar_{number}_{os.uname().machine}', to)))
+    tarball = write_tarball(build, f'fulmar_{number}_{os.uname().machine}', to)
+    print(os.path.relpath(tarball), flush=True)
+    if arguments.image:
+        print(os.path.relpath(write_image(tarball, release(), arguments.base)))
     for file in (wheel, jar, jar.with_suffix('.pom'), jar.with_stem('fulmar-sources')):
         print(os.path.relpath(shutil.copy(file, to)))
 

@@ -2,6 +2,7 @@
 import os
 import pathlib
 import re
+import shutil
 import socket
 import tempfile
 import zipfile
@@ -30,6 +31,24 @@ class Unpacked(SystemTest):
             r'\b([A-Z]+)_([\d.]+)$', run(['objdump', '-p', file]).stdout.partition('Version References')[2], re.M)}
         self.assertIn(('fulmard', 'GLIBC', '2.34'), needs)
         self.assertEqual([need for need in needs if tuple(map(int, need[2].split('.'))) > NEWEST.get(need[1], (999,))], [])
+
+    def test_the_notice_names_the_source_of_each_changed_library(self):
+        notice = (self.top / 'licenses/CHANGED-LIBRARIES').read_text()
+        rows = {line.split()[0]: line.split()[1:] for line in notice.partition('\nFILE ')[2].splitlines()[1:]}
+        self.assertEqual(set(rows), {file.name for file in self.top.glob('lib/**/*.so.*[0-9]') if 'fulmar' not in file.name})
+        source, version, terms = rows['libnuma.so.1']
+        self.assertEqual((source, terms, len(rows['libz.so.1'])), ('numactl', 'LGPL', 2))
+        self.assertTrue((self.top / f'licenses/numactl_{version}').exists())
+
+    def test_it_has_the_manual_the_examples_and_the_api_reference(self):
+        self.assertIn('[examples](../../examples)', (self.top / 'manual/reference/building.md').read_text())
+        self.assertTrue((self.top / 'manual/reference/../../examples/bank/bank.cc').exists())
+        if not shutil.which('doxygen'):
+            self.skipTest('doxygen is missing; run scripts/setup --docs')
+        self.assertIn('fulmar_gateway_open', (self.top / 'doc/api/c_8h.html').read_text())
+        page = (self.top / 'doc/api/classfulmar_1_1Client.html').read_text()
+        self.assertIn('add_publication', page)
+        self.assertNotRegex(page, 'conductor_|arrivals')
 
     def test_it_loads_its_own_dpdk_and_the_machines_openssl(self):
         failed = run([self.top / 'bin/fulmard', '--dir', self.dir, '--port', 'vdev:[net_pcap0],ip=10.0.0.1/24'],
