@@ -1,7 +1,6 @@
-/// What concurrent and exclusive publications have in common: who they are, their log, their limit, closing.
-/// Inherited, not virtual: both kinds are used by their own type, and forwarding twenty questions by hand
-/// would only add lines.
-/// threads: questions may be asked from any thread.
+/// What concurrent and exclusive publications have in common. Its functions are not virtual, because programs
+/// use both kinds by their own type.
+/// threads: any thread may call the const functions.
 #pragma once
 
 #include <algorithm>
@@ -26,7 +25,7 @@ namespace fulmar::client {
 
 class Conductor;
 
-/// Everything a ready publication consists of; filled by the conductor when the driver has answered.
+/// Internal: the conductor fills it with the parts of a publication when the driver has answered.
 struct PublicationInit {
     std::shared_ptr<Conductor> conductor;
     std::shared_ptr<port::Mapping> mapping;  ///< keeps `log` mapped
@@ -43,32 +42,42 @@ struct PublicationInit {
     std::int32_t channel_status_id = layout::kNullCounterId;
 };
 
+/// The functions that Publication and ExclusivePublication share.
 class PublicationBase {
   public:
     PublicationBase(const PublicationBase&) = delete;
     PublicationBase& operator=(const PublicationBase&) = delete;
 
+    /// The channel with which it was added.
     [[nodiscard]] const std::string& channel() const { return init_.channel; }
+    /// Identifies the stream in its channel.
     [[nodiscard]] std::int32_t stream_id() const { return init_.stream_id; }
+    /// Identifies this publisher to subscribers.
     [[nodiscard]] std::int32_t session_id() const { return init_.session_id; }
     /// Correlation id of the command that added this one.
     [[nodiscard]] std::int64_t registration_id() const { return init_.registration_id; }
-    /// The same, of the first to share this log: names the log in counters and spies.
+    /// The registration id of the first publication of this log. Counters and spies name the log by it.
     [[nodiscard]] std::int64_t original_registration_id() const { return init_.original_registration_id; }
+    /// Whether this is the first publication of its log.
     [[nodiscard]] bool is_original() const { return init_.registration_id == init_.original_registration_id; }
 
+    /// The length of each term, in bytes.
     [[nodiscard]] std::int32_t term_length() const { return init_.log.term_length(); }
+    /// The id of the stream's first term.
     [[nodiscard]] std::int32_t initial_term_id() const { return init_.log.initial_term_id(); }
+    /// The binary logarithm of the term length.
     [[nodiscard]] int position_bits_to_shift() const { return init_.log.shift(); }
+    /// The longest datagram of the stream, in bytes.
     [[nodiscard]] std::int32_t mtu() const { return init_.log.mtu(); }
     /// Longest message one offer takes.  units: bytes
     [[nodiscard]] std::int32_t max_message_length() const { return init_.log.message_max(); }
     /// Longest message that goes out as one frame, and longest claim.  units: bytes
     [[nodiscard]] std::int32_t max_payload_length() const { return init_.log.payload_max(); }
-    /// It is for the feeds of a cluster's members; see layout::LogBuffer::askers.
+    /// Internal: it is for the feeds of a cluster's members; see layout::LogBuffer::askers.
     [[nodiscard]] std::int32_t askers() const { return init_.log.askers(); }
     /// Each message leaves as one plain UDP datagram.
     [[nodiscard]] bool is_raw() const { return init_.log.is_raw(); }
+    /// The position at which the stream has used up its terms.
     [[nodiscard]] std::int64_t max_possible_position() const {
         return std::int64_t{init_.log.term_length()} << 31;
     }
@@ -78,40 +87,49 @@ class PublicationBase {
         return is_closed() ? OfferResult::kClosed : init_.limit.get_acquire();
     }
     // SYNC(publication.connected): acquire, in LogBuffer; pairs with the driver's release.
+    /// Whether the stream has a subscriber.
     [[nodiscard]] bool is_connected() const { return !is_closed() && init_.log.is_connected(); }
     /// Whether the only destination's host has refused a packet, or the link to it is down, and no receiver
     /// was heard since. This is a hint that comes long before is_connected() changes. Aeron's drivers never
     /// give it.
     [[nodiscard]] bool is_unreachable() const { return !is_closed() && init_.log.is_unreachable(); }
+    /// Whether the publication or its client was closed.
     [[nodiscard]] bool is_closed() const { return closed_.load(std::memory_order_acquire); }
 
     /// Counter whose value is the channel's status; kNullCounterId for IPC.
     [[nodiscard]] std::int32_t channel_status_id() const { return init_.channel_status_id; }
-    /// layout::kChannelActive once the channel works, kChannelErrored when it cannot.
+    /// The channel's status: 1 once it works, and -1 if it cannot.
     [[nodiscard]] std::int64_t channel_status() const;
     /// `address:port` this publication sends from; ports are real where the channel said 0.
     [[nodiscard]] std::vector<std::string> local_socket_addresses() const;
 
-    /// Manual multi-destination: the id to wait for with Client::find_operation, and to remove it by.
+    /// Begins add_destination(), and returns an id for Client::find_operation(). That id also identifies the
+    /// destination.
     [[nodiscard]] Result<std::int64_t> async_add_destination(const std::string& destination_channel);
+    /// Begins remove_destination(), and returns an id for Client::find_operation().
     [[nodiscard]] Result<std::int64_t> async_remove_destination(const std::string& destination_channel);
+    /// Like the overload above, by the destination's id.
     [[nodiscard]] Result<std::int64_t> async_remove_destination(std::int64_t destination_id);
-    /// The same, waiting for the driver's answer.
+    /// Adds a destination to a channel with `control-mode=manual`, and waits for the driver. Returns the
+    /// destination's id.
     [[nodiscard]] Result<std::int64_t> add_destination(const std::string& destination_channel);
+    /// Removes a destination, and waits for the driver.
     [[nodiscard]] Status remove_destination(const std::string& destination_channel);
+    /// Like the overload above, by the destination's id.
     [[nodiscard]] Status remove_destination(std::int64_t destination_id);
 
     /// Offers answer "closed" from now on; the driver is told without waiting for its answer. Idempotent.
     void close() { close_with_flags(0); }
-    /// The same, with an id to wait for by Client::find_operation.  errors: it was closed before.
+    /// Like close(), and returns an id for Client::find_operation().
+    /// errors: it was closed before.
     [[nodiscard]] Result<std::int64_t> async_close();
-    /// The same, until the driver has done it.
+    /// Like close(), and waits until the driver has done it.
     [[nodiscard]] Status close_and_wait();
 
-    /// Called by the client when it ends, or when the driver gave the publication up.
+    /// Internal: the client calls it when it ends, or when the driver has given the publication up.
     void mark_closed() { closed_.store(true, std::memory_order_release); }
 
-  protected:
+  protected:  // Internal: for the derived classes.
     explicit PublicationBase(PublicationInit init) : init_(std::move(init)) {}
     ~PublicationBase() { close(); }
 
@@ -164,7 +182,7 @@ class PublicationBase {
     mutable std::atomic<std::int64_t> asked_at_{-1};
 };
 
-/// Length of a gathered message; -1 when it cannot be a message at all.
+/// Internal: the length of a gathered message, or -1 if it cannot be a message.
 [[nodiscard]] inline std::int32_t gathered_length(term::Buffers pieces) {
     std::size_t total = 0;
     for (const auto& piece : pieces) {

@@ -35,6 +35,7 @@ namespace fulmar {
 
 /// The id of a source, which is a gateway or an application that writes into the order.
 using SourceId = std::uint16_t;
+/// The recipient of a message that goes to all sources.
 inline constexpr SourceId kEverybody = 0;
 
 /// A message in the order. `bytes` stay valid until the handler returns, however long that takes.
@@ -47,7 +48,7 @@ struct Sequenced {
     std::uint64_t cause = 0;     ///< index of the message that this one answers; 0: none
     std::uint64_t answers = 0;   ///< if the reader wrote the cause, its sequence number for it; else 0
     bool is_refused = false;     ///< the reader's own message was refused; `bytes` say why
-    std::span<const std::byte> bytes{};
+    std::span<const std::byte> bytes{};  ///< the content
 
     /// The same bytes as text. Nothing is copied or checked.
     [[nodiscard]] std::string_view text() const {
@@ -57,9 +58,10 @@ struct Sequenced {
 
 /// A source, and the name under which it opened.
 struct SequencerSource {
-    SourceId id = 0;
-    std::string_view name;
+    SourceId id = 0;        ///< for Turn::send()
+    std::string_view name;  ///< the gateway's or application's name
 };
+/// What has happened to a source. See Application::on_source().
 enum class SourceEvent : std::uint8_t {
     kOpened,  ///< The source has opened for the first time.
     kAgain,   ///< The source has reopened. Its earlier messages that are not in the order yet are dropped.
@@ -78,18 +80,21 @@ class Turn {
     virtual void send(SourceId to, std::span<const std::byte> bytes) = 0;
     /// Sends to everybody.
     virtual void publish(std::span<const std::byte> bytes) = 0;
-    /// Overloads of reply(), send() and publish() for text.
+    /// Replies with text.
     void reply(const std::convertible_to<std::string_view> auto& text) {
         reply(std::as_bytes(std::span(std::string_view(text))));
     }
+    /// Sends text to one source.
     void send(SourceId to, const std::convertible_to<std::string_view> auto& text) {
         send(to, std::as_bytes(std::span(std::string_view(text))));
     }
+    /// Sends text to everybody.
     void publish(const std::convertible_to<std::string_view> auto& text) {
         publish(std::as_bytes(std::span(std::string_view(text))));
     }
     /// Calls on_timer when the order's time reaches `at_ns`. Scheduling a timer again moves its deadline.
     virtual void schedule(std::uint64_t timer, std::int64_t at_ns) = 0;
+    /// Cancels a timer. It does nothing if the timer is not scheduled.
     virtual void cancel(std::uint64_t timer) = 0;
     /// The longest message that the log accepts, which is the same on all replicas. A longer one is refused
     /// in the log, and comes back to on_message with `is_refused`.  units: bytes
@@ -103,6 +108,7 @@ class Turn {
     ~Turn() = default;
 };
 
+/// The base class of applications. fulmar/application.h has the rules that each must follow.
 class Application {
   public:
     Application() = default;
@@ -113,10 +119,12 @@ class Application {
     /// Receives messages to everybody and to this application. The application's own messages come back only
     /// if they were refused.
     virtual void on_message(const Sequenced& message, Turn& turn) = 0;
+    /// Called when the order's time reaches the deadline that Turn::schedule() has set.
     virtual void on_timer(std::uint64_t timer, Turn& turn) {
         (void)timer;
         (void)turn;
     }
+    /// Called when a source opens, reopens or is gone.
     virtual void on_source(const SequencerSource& source, SourceEvent event, Turn& turn) {
         (void)source;
         (void)event;

@@ -15,13 +15,15 @@
 
 namespace fulmar {
 
+/// A gateway's place in the order. Gateway::bookmark() returns it.
 struct Bookmark {
-    /// The two halves of the history's id. Both are 0 in a cluster that has not been upgraded to level 2.
+    /// The upper half of the history's id. Both halves are 0 in a cluster that has not been upgraded to level
+    /// 2.
     std::uint64_t history_high = 0;
-    std::uint64_t history_low = 0;
-    std::uint64_t index = 0;  ///< the last index that the gateway has handled
-    std::uint32_t epoch = 0;  ///< how often the gateway's name has been opened
-    std::int64_t term = 0;    ///< the newest leadership term that the gateway has seen; 0: unknown
+    std::uint64_t history_low = 0;  ///< the lower half of the history's id
+    std::uint64_t index = 0;        ///< the last index that the gateway has handled
+    std::uint32_t epoch = 0;        ///< how often the gateway's name has been opened
+    std::int64_t term = 0;          ///< the newest leadership term that the gateway has seen; 0: unknown
 
     bool operator==(const Bookmark&) const = default;
 };

@@ -13,15 +13,18 @@
 
 namespace fulmar {
 
-/// Filled by try_claim. Everything behind an open claim waits for it, so commit or abort soon; destroying
-/// or reusing an open claim aborts it. Keep the publication alive until then.
+/// A frame that try_claim() has reserved. Later messages wait for an open claim, so commit or abort it soon.
+/// Destroying or reusing an open claim aborts it. The publication must live until then.
 class BufferClaim {
   public:
     BufferClaim() = default;
+    /// Internal: for Fulmar's own libraries; programs should not use it.
     explicit BufferClaim(const term::ClaimedFrame& claimed) : claimed_(claimed) {}
     ~BufferClaim() { abort(); }
 
+    /// Takes over the other's claim.
     BufferClaim(BufferClaim&& other) noexcept : claimed_(std::exchange(other.claimed_, {})) {}
+    /// Aborts this claim, and takes over the other's.
     BufferClaim& operator=(BufferClaim&& other) noexcept {
         if (this != &other) {
             abort();
@@ -32,12 +35,13 @@ class BufferClaim {
     BufferClaim(const BufferClaim&) = delete;
     BufferClaim& operator=(const BufferClaim&) = delete;
 
+    /// Whether the claim still needs commit() or abort().
     [[nodiscard]] bool is_open() const { return claimed_.frame != nullptr; }
     /// Where the message goes: exactly the claimed length. Empty unless open.
     [[nodiscard]] std::span<std::byte> data() const {
         return is_open() ? claimed_.payload() : std::span<std::byte>();
     }
-    /// Rides in the frame header beside the message.
+    /// Sets the value that subscribers read with Header::reserved_value().
     void set_reserved_value(std::int64_t value) const {
         if (is_open()) {
             base::store_le(claimed_.frame, wire::field::kReservedValue, value);

@@ -1,5 +1,5 @@
-/// The client of a cluster. To one of ours it sends commands that are applied exactly once, whatever becomes
-/// of leaders, and asks questions; to a stock Aeron cluster it offers messages the way Aeron's clients do.
+/// The client of a cluster. A Fulmar cluster applies its commands exactly once, even if leaders fail, and
+/// answers its questions. To an Aeron cluster it offers messages as Aeron's clients do.
 ///
 ///     ClusterClientOptions options;
 ///     options.ingress_endpoints = "0=10.0.0.1:9002,1=10.0.0.2:9002,2=10.0.0.3:9002";
@@ -8,11 +8,11 @@
 ///     (*cluster)->send(order);                     // the reply comes to on_reply, by (*cluster)->poll()
 ///     const auto answer = (*cluster)->call(order); // or wait for it
 ///
-/// When the leader changes, what has no reply goes to the new one, in order; the cluster drops what it has
-/// applied before and answers it as it did then. A session that the cluster has given up ends: its open
-/// commands are answered kUnknown, and never said in another session.
+/// When the leader changes, the client sends the commands without a reply to the new leader, in order. The
+/// cluster skips those that it has applied, and repeats their replies. If the cluster gives a session up, its
+/// open commands end with kUnknown, and are not repeated in another session.
 /// threads: one at a time for each ClusterClient; the media driver's client may have a thread of its own.
-/// errors: ClusterError: what the cluster said, or why it said nothing.
+/// errors: a ClusterError has the cluster's answer, or the reason why there is none.
 /// source: Aeron cluster client protocol; commands and questions are ours.
 #pragma once
 
@@ -43,18 +43,20 @@ class Session;
 
 class ClusterClient;
 
-/// Connecting, step by step, for who must not wait. Dropping it gives up.
+/// A connection attempt that never blocks. Destroying it abandons the attempt.
 class AsyncClusterConnect {
   public:
+    /// Internal: for Fulmar's own libraries; programs should not use it.
     explicit AsyncClusterConnect(std::unique_ptr<cluster_client::Connector> connector);
     ~AsyncClusterConnect();
     AsyncClusterConnect(const AsyncClusterConnect&) = delete;
     AsyncClusterConnect& operator=(const AsyncClusterConnect&) = delete;
 
-    /// Does what can be done now. Null while there is more to wait for; after the client or an error it is of
-    /// no more use.  errors: also kTimeout, naming the step that waited.
+    /// Advances the attempt. Returns null while it is not complete. Do not poll again after a client or an
+    /// error was returned.
+    /// errors: kTimeout names the step that has waited too long.
     [[nodiscard]] ClusterResult<std::unique_ptr<ClusterClient>> poll();
-    /// What it waits for, for people.
+    /// Describes what the attempt waits for.
     [[nodiscard]] std::string_view step() const;
 
   private:
@@ -64,28 +66,31 @@ class AsyncClusterConnect {
 /// A session with a cluster. The media driver's client outlives it.
 class ClusterClient {
   public:
-    /// Commands without a reply, and questions without an answer, that there may be at once.
+    /// The most commands that may be without a reply at once.
     static constexpr std::size_t kCommandsMax = 1024;
+    /// The most questions that may be without an answer at once.
     static constexpr std::size_t kQuestionsMax = 256;
 
-    /// Waits up to message_timeout.
+    /// Connects, and waits for up to `message_timeout`.
     [[nodiscard]] static ClusterResult<std::unique_ptr<ClusterClient>> connect(
         Client& client, ClusterClientOptions options);
-    /// With the default egress_channel, members' host names are looked up on a short-lived thread.
-    /// errors: options that cannot be.
+    /// Begins to connect without waiting. With the default egress_channel, members' host names are looked up
+    /// on a short-lived thread.
+    /// errors: the options are not valid.
     [[nodiscard]] static ClusterResult<std::unique_ptr<AsyncClusterConnect>> async_connect(
         Client& client, ClusterClientOptions options);
 
+    /// Internal: for Fulmar's own libraries; programs should not use it.
     explicit ClusterClient(std::unique_ptr<cluster_client::Session> session);
     /// As close(), but open commands are not answered.
     ~ClusterClient();
     ClusterClient(const ClusterClient&) = delete;
     ClusterClient& operator=(const ClusterClient&) = delete;
 
-    /// Takes in what the cluster sent, runs handlers, sends what had to wait, keeps the session alive and
-    /// looks for a new leader. Often: that is how soon one is found.  Returns work done.
+    /// Receives the cluster's messages, runs handlers, sends queued messages, keeps the session alive, and
+    /// looks for a new leader. Frequent polls find a new leader sooner. Returns the amount of work done.
     int poll(Instant now);
-    /// The same, reading the clock.
+    /// Like the overload above, and reads the clock itself.
     int poll();
     /// When the next poll() is due, unless the client has news before. After a poll() that found no work, the
     /// thread may sleep until then (fulmar/waiter.h).
@@ -93,15 +98,15 @@ class ClusterClient {
 
     // --- commands and questions: for clusters of ours ---
 
-    /// A command to the service, applied once. It is kept and said again until its reply has come.
+    /// Sends a command, which the service applies once. The client repeats it until its reply has come.
     SendResult send(std::span<const std::byte> command);
-    /// The same, and waits for the reply, which does not go to on_reply.
+    /// Like send(), and waits for the reply, which does not go to on_reply.
     /// errors: kTimeout: it stays open, and its reply will come to on_reply; kUnknownOutcome.
     [[nodiscard]] ClusterResult<ClusterAnswer> call(std::span<const std::byte> command);
-    /// A question that changes nothing and takes no place in the log. What answers it knows every command
-    /// that any client had a reply to when it was asked.
+    /// Sends a question, which changes nothing and does not enter the log. The answer reflects every command
+    /// whose reply any client had when it was asked.
     SendResult read(std::span<const std::byte> question);
-    /// The same, and waits for the answer, which does not go to on_answer.
+    /// Like read(), and waits for the answer, which does not go to on_answer.
     /// errors: kRefused: the service failed at it, or the answer is too long. The session goes on.
     [[nodiscard]] ClusterResult<ClusterAnswer> query(std::span<const std::byte> question);
     /// Longest command or question: the lesser of what term_length and the cluster's log allow.
@@ -110,31 +115,33 @@ class ClusterClient {
     /// Longest reply, answer or message of a service. A longer reply or answer fails its request, and a
     /// longer message ends the session. term_length raises it.  units: bytes
     [[nodiscard]] std::size_t max_reply_length() const;
-    /// Commands without a reply.
+    /// The number of commands without a reply.
     [[nodiscard]] std::size_t open_commands() const;
 
     // --- Aeron's way: applied at most once, or twice when the application repeats it ---
 
-    /// A message to the services; what they send comes to on_message.
+    /// Offers a message as Aeron's clients do, without repeating it. The services' messages go to on_message.
     /// errors: not connected while there is no leader.
     OfferResult offer(std::span<const std::byte> message);
 
     // --- the session ---
 
-    /// False once it has ended.
+    /// False once the session has ended.
     [[nodiscard]] bool is_open() const;
     /// It is kNone while the session is open. Then it is kClosed, kTimedOut (the cluster was silent),
     /// kDeclaredGone (the cluster heard nothing from this client), kTooLong, kDriverGone or kRefused.
     [[nodiscard]] EndReason end_reason() const;
+    /// The cluster's id of this session.
     [[nodiscard]] std::int64_t cluster_session_id() const;
-    /// The last that is known.
+    /// The last known leader.
     [[nodiscard]] ClusterLeader leader() const;
     /// The options' members, and those that the cluster has named since. Give this list to the next
     /// connect(), since the first members may have left. It stays valid after the session's end, and is empty
     /// if the options' list is.
     [[nodiscard]] std::string ingress_endpoints() const;
+    /// The media driver's client.
     [[nodiscard]] Client& client() const;
-    /// Tells the cluster. Open commands are answered kUnknown. Idempotent.
+    /// Ends the session. Open commands end with kUnknown. Further calls do nothing.
     void close();
 
   private:

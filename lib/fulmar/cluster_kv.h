@@ -1,5 +1,4 @@
-/// What the key-value service of a cluster is asked and what it answers: for clients of it, as the bytes of
-/// their commands and reads.
+/// The requests and replies of a cluster's key-value service. A client sends them as commands and questions.
 ///
 ///     std::vector<std::byte> buffer;
 ///     const kv::Request put{.operation = kv::Operation::kPut, .key = "a", .value = "1"};
@@ -25,68 +24,82 @@
 
 namespace fulmar::kv {
 
-/// units: bytes.
+/// The longest key, in bytes.
 inline constexpr std::size_t kKeyMax = 4096;
+/// The longest value, in bytes.
 inline constexpr std::size_t kValueMax = std::size_t{512} << 10;
 
+/// What a request does.
 enum class Operation : std::uint8_t {
-    kGet = 0,  ///< the only one that may also be a read
-    kPut = 1,
-    kCompareAndSet = 2,  ///< puts `value` where `expected` is
-    kAdd = 3,            ///< `amount` to a decimal number of 64 bits; to 0 where there is no value
-    kDelete = 4,
+    kGet = 0,            ///< reads a value; only this may be sent as a question
+    kPut = 1,            ///< sets a value
+    kCompareAndSet = 2,  ///< sets `value` if the key has the value `expected`
+    kAdd = 3,            ///< adds `amount` to a decimal number of 64 bits; no value counts as 0
+    kDelete = 4,         ///< removes a key
 };
 
+/// How a request has ended.
 enum class Status : std::uint8_t {
-    kOk = 0,        ///< of kGet and kAdd: with the value
+    kOk = 0,        ///< done; kGet and kAdd return the value
     kMissing = 1,   ///< the key has no value
-    kMismatch = 2,  ///< it has another one than expected: this
-    kNoNumber = 3,  ///< the value is none that can be added to, or the sum is none: this
+    kMismatch = 2,  ///< the value is not the expected one, and is returned
+    kNoNumber = 3,  ///< the value or the sum is no valid number; the value is returned
     kInvalid = 4,   ///< the request cannot be read, is too long, or asks a read to change something
 };
 
+/// A request to the service.
 struct Request {
-    Operation operation = Operation::kGet;
-    std::string_view key{};
-    std::string_view value{};
-    /// Nothing: that the key has no value.
+    Operation operation = Operation::kGet;  ///< what to do
+    std::string_view key{};                 ///< any bytes, up to kKeyMax
+    std::string_view value{};               ///< for kPut and kCompareAndSet
+    /// For kCompareAndSet. If it is empty, the key must have no value.
     std::optional<std::string_view> expected{};
-    std::int64_t amount = 0;
+    std::int64_t amount = 0;  ///< for kAdd
 
     bool operator==(const Request&) const = default;
 };
 
+/// The service's reply.
 struct Reply {
-    Status status = Status::kOk;
-    std::string_view value{};
+    Status status = Status::kOk;  ///< how the request has ended
+    std::string_view value{};     ///< as the status says
 
     bool operator==(const Reply&) const = default;
 };
 
+/// The SBE schema of the service's messages.
 struct Schema : sbe::Schema<"fulmar.cluster.kv", 7103, 1,
                     sbe::Description<"Requests to the key-value service of a cluster, and replies.">> {};
 
+/// Describes Operation for SBE.
 struct OperationType
     : sbe::Enum<"Operation", Operation, sbe::Value<"GET", Operation::kGet>,
           sbe::Value<"PUT", Operation::kPut>, sbe::Value<"COMPARE_AND_SET", Operation::kCompareAndSet>,
           sbe::Value<"ADD", Operation::kAdd>, sbe::Value<"DELETE", Operation::kDelete>> {};
+/// Describes Status for SBE.
 struct StatusType : sbe::Enum<"Status", Status, sbe::Value<"OK", Status::kOk>,
                         sbe::Value<"MISSING", Status::kMissing>, sbe::Value<"MISMATCH", Status::kMismatch>,
                         sbe::Value<"NO_NUMBER", Status::kNoNumber>, sbe::Value<"INVALID", Status::kInvalid>> {
 };
-enum class Presence : std::uint8_t { kAbsent = 0, kPresent = 1 };
+/// Whether a request expects a value.
+enum class Presence : std::uint8_t {
+    kAbsent = 0,  ///< the key must have no value
+    kPresent = 1  ///< the key must have the expected value
+};
+/// Describes Presence for SBE.
 struct PresenceType : sbe::Enum<"Presence", Presence, sbe::Value<"ABSENT", Presence::kAbsent>,
                           sbe::Value<"PRESENT", Presence::kPresent>> {};
 
-/// expects: whether `expected` is a value, or that there is none.
+/// Describes a Request for SBE. The field `expects` says whether `expected` holds a value.
 struct RequestMessage : sbe::Message<Schema, "Request", 1, sbe::Field<"operation", 1, OperationType>,
                             sbe::Field<"expects", 2, PresenceType>, sbe::Field<"amount", 3, std::int64_t>,
                             sbe::Data<"key", 4, sbe::VarUtf8>, sbe::Data<"value", 5, sbe::VarUtf8>,
                             sbe::Data<"expected", 6, sbe::VarUtf8>> {};
+/// Describes a Reply for SBE.
 struct ReplyMessage : sbe::Message<Schema, "Reply", 2, sbe::Field<"status", 1, StatusType>,
                           sbe::Data<"value", 2, sbe::VarUtf8>> {};
 
-/// Writes it to the beginning of `buffer`, which grows where it has to, and returns those bytes.
+/// Writes a request to the start of `buffer`, which grows as needed, and returns those bytes.
 inline std::span<const std::byte> encode(const Request& request, std::vector<std::byte>& buffer) {
     const std::string_view expected = request.expected.value_or("");
     buffer.resize(
@@ -100,6 +113,7 @@ inline std::span<const std::byte> encode(const Request& request, std::vector<std
         .data<"expected">(expected);
     return message.finish().value();
 }
+/// Writes a reply in the same way.
 inline std::span<const std::byte> encode(const Reply& reply, std::vector<std::byte>& buffer) {
     buffer.resize(sbe::encoded_length<ReplyMessage> + reply.value.size());
     sbe::Encoder<ReplyMessage> message(buffer);
@@ -107,6 +121,7 @@ inline std::span<const std::byte> encode(const Reply& reply, std::vector<std::by
     return message.finish().value();
 }
 
+/// Reads a request, or returns nothing if the bytes are not one.
 [[nodiscard]] inline std::optional<Request> decode_request(std::span<const std::byte> bytes) {
     const auto message = sbe::Decoder<RequestMessage>::decode(bytes);
     if (!message || !sbe::known<OperationType>(message->get<"operation">())) {
@@ -121,6 +136,7 @@ inline std::span<const std::byte> encode(const Reply& reply, std::vector<std::by
     }
     return request;
 }
+/// Reads a reply, or returns nothing if the bytes are not one.
 [[nodiscard]] inline std::optional<Reply> decode_reply(std::span<const std::byte> bytes) {
     const auto message = sbe::Decoder<ReplyMessage>::decode(bytes);
     if (!message || !sbe::known<StatusType>(message->get<"status">())) {

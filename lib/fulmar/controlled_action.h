@@ -5,6 +5,7 @@
 
 namespace fulmar {
 
+/// What the handler of Subscription::controlled_poll() returns.
 enum class ControlledAction : std::uint8_t {
     kAbort,     ///< stop, and deliver this fragment again at the next poll
     kBreak,     ///< stop after this fragment

@@ -1,6 +1,5 @@
-/// How a client proves who it is to an archive or a cluster. What these want in it is a matter of their
-/// authenticators.
-/// threads: called by whoever connects, while connecting.
+/// A client's login for an archive or a cluster. Their authenticator defines the content.
+/// threads: the functions are called on the thread that connects.
 #pragma once
 
 #include <cstddef>
@@ -10,10 +9,11 @@
 
 namespace fulmar {
 
+/// Gives a client's credentials.
 struct CredentialsSupplier {
-    /// Sent when connecting; none: empty credentials.
+    /// Returns the credentials to connect with. Without it they are empty.
     std::function<std::vector<std::byte>()> initial;
-    /// The answer to who wants to know more; none: a challenge ends the connecting with an error.
+    /// Answers an authenticator's challenge. Without it, a challenge fails the connection.
     std::function<std::vector<std::byte>(std::span<const std::byte> challenge)> on_challenge;
 };
 

@@ -17,59 +17,66 @@ namespace fulmar {
 
 class Waiter;
 
+/// How MediaDriver::start() runs a driver.
 struct MediaDriverOptions {
+    /// Which threads run the driver's agents.
     enum class Threading : std::uint8_t {
-        kInline,         ///< none: the application calls poll()
+        kInline,         ///< no thread: the program calls poll()
         kAuto,           ///< dedicated where there are cores to spare, else shared
         kDedicated,      ///< conductor, sender and receiver on a thread each
         kSharedNetwork,  ///< sender and receiver on one
         kShared,         ///< all on one
     };
 
-    Threading threading = Threading::kInline;
-    /// Inline: what blocks, such as making a log's file, goes to a thread of its own. For who polls other
-    /// things beside the driver that must not wait for a client's large buffers.
+    Threading threading = Threading::kInline;  ///< by default the program polls the driver
+    /// Gives an inline driver a thread for blocking work, such as making a log's file. Set it if the polling
+    /// thread has other work that must not wait for a client's large buffers.
     bool has_resource_thread = false;
-    /// Empty: inline /dev/shm/fulmar-<pid>, deleted at the end; else FULMAR_DIR, AERON_DIR,
-    /// /dev/shm/aeron-<user>.
+    /// The driver's directory. For an inline driver the default is /dev/shm/fulmar-<pid>, which is deleted at
+    /// the end. Otherwise it is FULMAR_DIR, AERON_DIR or /dev/shm/aeron-<user>.
     std::string dir;
-    /// `udp`, `memif:client:/path`, `af_packet:veth0,ip=10.0.0.1/24` ...; empty: udp.
+    /// The ports, such as `udp`, `memif:client:/path` or `af_packet:veth0,ip=10.0.0.1/24`. The default is
+    /// `udp`.
     std::vector<std::string> ports;
     /// Further settings as `name=value`, by our names (`mtu-length=8k`) or Aeron's (`aeron.mtu.length=8k`).
     std::vector<std::string> settings;
-    /// AERON_* and FULMAR_* of the process's environment apply, below `settings`.
+    /// If true, the variables `AERON_*` and `FULMAR_*` apply too. `settings` override them.
     bool use_environment = false;
-    /// Hears of each distinct error once; on any of the driver's threads. All errors are in the error log.
+    /// Receives each distinct error once, on any of the driver's threads. The error log has all errors.
     std::function<void(const Error&)> on_error;
-    /// A client asked the driver to end, and the settings allow it. Once, on the conductor's thread.
+    /// Called once, on the conductor's thread, if a client asks the driver to end and the settings allow it.
     std::function<void()> on_terminate;
-    /// Hears what is no error and yet worth a line to the user: what a start waits for, or that the machine
-    /// stood still. On any of the driver's threads.
+    /// Receives lines for the user that are not errors, such as what a start waits for, or that the machine
+    /// has paused. It is called on any of the driver's threads.
     std::function<void(const std::string& line)> on_notice;
 };
 
+/// A media driver inside the program.
 class MediaDriver {
   public:
-    /// errors: kGeneric and one line: a wrong setting, a port that does not open, another driver active in
-    /// the directory.  (drivers/driver_runtime)
+    /// Starts a driver.
+    /// errors: kGeneric if a setting is wrong, a port does not open, or another driver is active in the
+    /// directory.  (drivers/driver_runtime)
     static Result<std::unique_ptr<MediaDriver>> start(MediaDriverOptions options);
     virtual ~MediaDriver() = default;
     MediaDriver(const MediaDriver&) = delete;
     MediaDriver& operator=(const MediaDriver&) = delete;
 
-    /// One duty cycle of all agents, inline only; returns work done. `now` is monotonic, the same clock as
-    /// poll()'s.
+    /// Runs one duty cycle of an inline driver, and returns the amount of work done. `now` is the monotonic
+    /// clock's time.
     virtual int poll(Instant now) = 0;
-    /// The same, reading the clock.
+    /// Like the overload above, and reads the clock itself.
     virtual int poll() = 0;
     /// Sends what was offered since the last poll, inline only. A message then leaves without waiting for the
     /// next poll. It reads no clock. Returns work done.
     virtual int flush() { return poll(); }
 
+    /// The directory through which clients connect.
     [[nodiscard]] virtual const std::string& dir() const = 0;
-    /// Start-up lines: threading and why, ports, modes.
+    /// The lines of the start-up output, which describe the threads, ports and modes.
     [[nodiscard]] virtual const std::vector<std::string>& description() const = 0;
-    /// A client asked for it, and the settings allow it. Inline: the application decides when.
+    /// Whether a client has asked the driver to end, and the settings allow it. The program decides when an
+    /// inline driver ends.
     [[nodiscard]] virtual bool terminate_requested() const = 0;
 
     /// Calls drain(), and tells on_error if anything is left. Then it tells its clients, and ends.

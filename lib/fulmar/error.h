@@ -1,4 +1,4 @@
-/// Error values that cross a public boundary: a code a program can act on and one line a person can.
+/// An error has a code for programs, and one line of text for people.
 /// threads: values, no sharing.
 #pragma once
 
@@ -11,30 +11,31 @@ namespace fulmar {
 /// Codes a media driver answers with; the numbers are Aeron's and travel in ON_ERROR events.
 /// source: control protocol, error codes.
 enum class ErrorCode : std::int32_t {
-    kUnknown = -1,
-    kNone = 0,
-    kInvalidChannel = 1,
-    kUnknownSubscription = 2,
-    kUnknownPublication = 3,
-    kChannelEndpoint = 4,
-    kUnknownCounter = 5,
-    kUnknownCommand = 6,
-    kMalformedCommand = 7,
-    kNotSupported = 8,
-    kUnknownHost = 9,
-    kResourceTemporarilyUnavailable = 10,
-    kGeneric = 11,
-    kStorageSpace = 12,
-    kImageRejected = 13,
-    kPublicationRevoked = 14,
+    kUnknown = -1,                         ///< a code that this library does not know
+    kNone = 0,                             ///< no error
+    kInvalidChannel = 1,                   ///< the channel is malformed, or conflicts with another
+    kUnknownSubscription = 2,              ///< no such subscription
+    kUnknownPublication = 3,               ///< no such publication
+    kChannelEndpoint = 4,                  ///< the channel's endpoint has failed
+    kUnknownCounter = 5,                   ///< no such counter
+    kUnknownCommand = 6,                   ///< the driver does not know the command
+    kMalformedCommand = 7,                 ///< the command cannot be read
+    kNotSupported = 8,                     ///< the feature is not available
+    kUnknownHost = 9,                      ///< a host name does not resolve
+    kResourceTemporarilyUnavailable = 10,  ///< another attempt may succeed
+    kGeneric = 11,                         ///< no other code fits
+    kStorageSpace = 12,                    ///< the file system is too full
+    kImageRejected = 13,                   ///< a receiver has rejected the stream
+    kPublicationRevoked = 14,              ///< the publisher has revoked the stream
 };
 
-/// What failed, as a code, and one line: what, why, how to mend it.
+/// Why something has failed.
 struct Error {
-    ErrorCode code = ErrorCode::kGeneric;
-    std::string message;
+    ErrorCode code = ErrorCode::kGeneric;  ///< for programs to branch on
+    std::string message;                   ///< one line: what, why, and how to fix it
 };
 
+/// Returns the code's name, such as `INVALID_CHANNEL`.
 [[nodiscard]] constexpr std::string_view to_string(ErrorCode code) {
     switch (code) {
         case ErrorCode::kUnknown: return "UNKNOWN";

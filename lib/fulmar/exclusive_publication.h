@@ -1,5 +1,5 @@
-/// Sending a stream of one's own session: the fastest way, since nobody else claims space.
-/// threads: one; only is_connected, is_closed and the questions of PublicationBase from others.
+/// A publication with a session of its own. It is the fastest kind, because it has only one writer.
+/// threads: one. Other threads may call only the const functions of client::PublicationBase.
 /// source: Aeron exclusive publication.
 #pragma once
 
@@ -13,9 +13,10 @@
 
 namespace fulmar {
 
-/// Made by Client::add_exclusive_publication.
+/// A stream with one writer. Client::add_exclusive_publication() makes it.
 class ExclusivePublication final : public client::PublicationBase {
   public:
+    /// Internal: for Fulmar's own libraries; programs should not use it.
     explicit ExclusivePublication(client::PublicationInit init)
         : PublicationBase(std::move(init)), appender_(log(), ids()) {
         log().set_rings_bell();
@@ -77,10 +78,11 @@ class ExclusivePublication final : public client::PublicationBase {
                            : told(appender_.append_padding(limit(), length));
     }
 
-    /// -4 when closed.
+    /// The stream's position, or OfferResult::kClosed.
     [[nodiscard]] std::int64_t position() const {
         return is_closed() ? OfferResult::kClosed : appender_.position();
     }
+    /// How many bytes may be offered before back pressure, or OfferResult::kClosed.
     [[nodiscard]] std::int64_t available_window() const {
         return is_closed() ? OfferResult::kClosed : limit() - appender_.position();
     }

@@ -18,8 +18,8 @@ namespace fulmar {
 
 namespace client {
 
-/// One message under construction per session. Buffers grow to the largest message seen and are kept, so that
-/// nothing is allocated once traffic has shown its sizes.
+/// Internal: one message under construction per session. Buffers grow to the largest message seen and are
+/// kept, so that nothing is allocated once traffic has shown its sizes.
 class MessageBuilders {
   public:
     /// More sessions than this at once: the one that is longest idle gives up its buffer.
@@ -67,8 +67,10 @@ class MessageBuilders {
 template <class Handler>
 class FragmentAssembler {
   public:
+    /// Takes the handler of whole messages.
     explicit FragmentAssembler(Handler handler) : handler_(std::move(handler)) {}
 
+    /// Takes one fragment, and calls the handler if it completes a message.
     void operator()(std::span<const std::byte> fragment, const Header& header) {
         if (header.is_unfragmented()) [[likely]] {
             handler_(fragment, header);
@@ -86,7 +88,7 @@ class FragmentAssembler {
         builder->reset();
     }
 
-    /// For an unavailable image handler, so that the buffer of a session that ended is given back.
+    /// Frees a session's buffer. Call it from the handler of unavailable images.
     void remove_session(std::int32_t session_id) { builders_.remove(session_id); }
 
   private:
@@ -94,12 +96,15 @@ class FragmentAssembler {
     client::MessageBuilders builders_;
 };
 
-/// The same for Subscription::controlled_poll; the handler returns a ControlledAction for the whole message.
+/// Like FragmentAssembler, for Subscription::controlled_poll(). The handler returns a ControlledAction for
+/// the whole message.
 template <class Handler>
 class ControlledFragmentAssembler {
   public:
+    /// Takes the handler of whole messages.
     explicit ControlledFragmentAssembler(Handler handler) : handler_(std::move(handler)) {}
 
+    /// Takes one fragment, and calls the handler if it completes a message.
     ControlledAction operator()(std::span<const std::byte> fragment, const Header& header) {
         if (header.is_unfragmented()) [[likely]] {
             return handler_(fragment, header);
@@ -128,6 +133,7 @@ class ControlledFragmentAssembler {
         return action;
     }
 
+    /// Frees a session's buffer. Call it from the handler of unavailable images.
     void remove_session(std::int32_t session_id) { builders_.remove(session_id); }
 
   private:

@@ -1,4 +1,4 @@
-/// What a polling loop does when a round found no work. Pick by how dear a core is against a microsecond.
+/// Strategies for a polling loop that has found no work. They trade processor time against latency.
 /// threads: one owner each.
 #pragma once
 
@@ -10,6 +10,7 @@
 
 namespace fulmar {
 
+/// Tells the processor that the thread spins.
 inline void cpu_relax() {
 #if defined(__x86_64__) || defined(__i386__)
     __builtin_ia32_pause();
@@ -18,8 +19,9 @@ inline void cpu_relax() {
 #endif
 }
 
-/// Lowest latency; for a core of one's own.
+/// Spins. It has the lowest latency, and needs a core of its own.
 struct BusySpinIdle {
+    /// Ends a round that has done `work_count` work.
     void idle(int work_count) {
         if (work_count <= 0) {
             cpu_relax();
@@ -27,8 +29,9 @@ struct BusySpinIdle {
     }
 };
 
-/// Lets others run, comes back at once.
+/// Lets other threads run, and continues at once.
 struct YieldIdle {
+    /// Ends a round that has done `work_count` work.
     void idle(int work_count) {
         if (work_count <= 0) {
             (void)::sched_yield();
@@ -40,8 +43,10 @@ struct YieldIdle {
 class BackoffIdle {
   public:
     BackoffIdle() = default;
+    /// Sets the first and the longest pause.
     BackoffIdle(Duration park_min, Duration park_max) : park_min_(park_min), park_max_(park_max) {}
 
+    /// Ends a round that has done `work_count` work.
     void idle(int work_count) {
         if (work_count > 0) {
             rounds_ = 0;

@@ -31,6 +31,7 @@ namespace fulmar {
 namespace client {
 class Conductor;
 
+/// Internal: for Fulmar's own libraries; programs should not use it.
 struct ImageInit {
     Conductor* conductor = nullptr;  ///< outlives every image
     port::Lane* lane = nullptr;      ///< of an inline driver; lives as long as the conductor
@@ -46,37 +47,41 @@ struct ImageInit {
     std::optional<LinkPeer> peer{};
 };
 
-/// A reader may start there: not negative, frame aligned, below the stream's end.
+/// Internal: a reader may start there: not negative, frame aligned, below the stream's end.
 [[nodiscard]] bool is_join_position_valid(std::int64_t position, const layout::LogBuffer& log);
 
-/// End of the run of whole frames from `offset` that fits below `offset_limit`; padding only when first, and
-/// then up to the term's end: it cannot come in parts.
+/// Internal: end of the run of whole frames from `offset` that fits below `offset_limit`; padding only when
+/// first, and then up to the term's end: it cannot come in parts.
 [[nodiscard]] std::int32_t scan_block(
     const std::byte* term, std::int32_t offset, std::int32_t offset_limit, std::int32_t term_length);
 }  // namespace client
 
 /// Where a block handed out by block_poll lies in its stream.
 struct BlockInfo {
-    std::int64_t position = 0;  ///< of the block's first byte
-    std::int32_t session_id = 0;
-    std::int32_t term_id = 0;
+    std::int64_t position = 0;    ///< of the block's first byte
+    std::int32_t session_id = 0;  ///< identifies the publisher
+    std::int32_t term_id = 0;     ///< the term that holds the block
 };
 
-/// Owned by the client. A pointer to it is good until its unavailable handler has run, and for the client's
-/// resource linger after that (polls then find nothing).
+/// One publisher's stream within a subscription. The client owns it. A pointer to it is valid until its
+/// unavailable handler has run, and for ClientOptions::resource_linger after that. Polls then find nothing.
 ///
 /// Fragment handlers are called as handler(std::span<const std::byte> payload, const Header&); both views end
 /// with the call. The log is memory that others write: a frame that cannot be one ends the poll.
 class Image {
   public:
+    /// Internal: for Fulmar's own libraries; programs should not use it.
     explicit Image(client::ImageInit init);
     Image(const Image&) = delete;
     Image& operator=(const Image&) = delete;
 
+    /// Identifies the publisher.
     [[nodiscard]] std::int32_t session_id() const { return stream_.session_id; }
+    /// Identifies the stream in its channel.
     [[nodiscard]] std::int32_t stream_id() const { return stream_.stream_id; }
     /// The driver's name for this image, unique while the driver runs.
     [[nodiscard]] std::int64_t correlation_id() const { return init_.correlation_id; }
+    /// The Subscription::registration_id() of its subscription.
     [[nodiscard]] std::int64_t subscription_registration_id() const {
         return init_.subscription_registration_id;
     }
@@ -84,22 +89,29 @@ class Image {
     [[nodiscard]] const std::string& source_identity() const { return init_.source_identity; }
     /// The driver that has set the stream up, if it is sealed. Null for IPC, a spy, or plain packets.
     [[nodiscard]] const LinkPeer* peer() const { return init_.peer ? &*init_.peer : nullptr; }
+    /// The id of the counter that holds position().
     [[nodiscard]] std::int32_t subscriber_position_id() const { return init_.position.id(); }
+    /// The position at which this subscriber has joined.
     [[nodiscard]] std::int64_t join_position() const { return join_position_; }
+    /// The id of the stream's first term.
     [[nodiscard]] std::int32_t initial_term_id() const { return init_.log.initial_term_id(); }
+    /// The length of each term, in bytes.
     [[nodiscard]] std::int32_t term_length() const { return init_.log.term_length(); }
+    /// The longest datagram of the stream, in bytes.
     [[nodiscard]] std::int32_t mtu() const { return init_.log.mtu(); }
+    /// The binary logarithm of the term length.
     [[nodiscard]] int position_bits_to_shift() const { return init_.log.shift(); }
 
+    /// Whether the image has ended.
     [[nodiscard]] bool is_closed() const { return closed_.load(std::memory_order_acquire); }
-    /// Consumed up to here; after closing, where consumption ended.
+    /// The position up to which the image was consumed. It stays after closing.
     [[nodiscard]] std::int64_t position() const { return position_.load(std::memory_order_relaxed); }
-    /// Skips ahead: frame aligned, at most to the end of the term we are in.
+    /// Skips ahead to a position, which must be frame-aligned and at most the end of the current term.
     /// errors: kGeneric with both positions.
     [[nodiscard]] Status set_position(std::int64_t position);
     /// All the sender wrote has been consumed and no more will come.
     [[nodiscard]] bool is_end_of_stream() const { return position() >= end_of_stream_position(); }
-    /// INT64_MAX until known.
+    /// The position at which the stream ends, or INT64_MAX until that is known.
     [[nodiscard]] std::int64_t end_of_stream_position() const {
         return is_closed() ? final_end_of_stream_ : init_.log.end_of_stream_position();
     }
@@ -107,6 +119,7 @@ class Image {
     [[nodiscard]] std::int32_t active_transport_count() const {
         return is_closed() ? 0 : init_.log.active_transport_count();
     }
+    /// Whether the publisher has called ExclusivePublication::revoke().
     [[nodiscard]] bool is_publication_revoked() const;
 
     /// Makes the driver end this image and tell the sender why.
@@ -125,15 +138,16 @@ class Image {
         return bounded_poll(handler, kNoLimit, fragment_limit);
     }
 
-    /// The same, up to a position.
+    /// Like poll(), but stops at `limit_position`.
     template <class Handler>
     int bounded_poll(Handler&& handler, std::int64_t limit_position, int fragment_limit);
 
-    /// The handler returns a ControlledAction.
+    /// Like poll(), with a handler that returns a ControlledAction.
     template <class Handler>
     int controlled_poll(Handler&& handler, int fragment_limit) {
         return bounded_controlled_poll(handler, kNoLimit, fragment_limit);
     }
+    /// Like controlled_poll(), but stops at `limit_position`.
     template <class Handler>
     int bounded_controlled_poll(Handler&& handler, std::int64_t limit_position, int fragment_limit);
 
@@ -149,19 +163,19 @@ class Image {
     template <class Handler>
     std::int64_t block_poll(Handler&& handler, std::int32_t block_length_limit);
 
-    /// The same without consuming, from a position at or beyond position(): for who hands blocks on and
-    /// consumes (set_position) when they have arrived. Returns the bytes delivered.
+    /// Like block_poll(), but consumes nothing, and begins at or after position(). A program that forwards
+    /// blocks calls set_position() when they have arrived. Returns the bytes delivered.
     template <class Handler>
     std::int64_t block_peek(
         std::int64_t initial_position, Handler&& handler, std::int32_t block_length_limit) const;
 
-    /// Keeps the log mapped while it lives, also beyond the image.
+    /// Keeps the log mapped while the result lives, even after the image is gone.
     [[nodiscard]] std::shared_ptr<const void> keep_mapped() const { return init_.mapping; }
 
     /// Internal: for Fulmar's own libraries; programs should not use it. See Client::arrivals().
     [[nodiscard]] const layout::LogBuffer& log() const { return init_.log; }
 
-    /// Called by the client when the driver ended the image.
+    /// Internal: the client calls it when the driver has ended the image.
     void mark_closed();
 
   private:

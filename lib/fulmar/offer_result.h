@@ -8,15 +8,18 @@
 
 namespace fulmar {
 
-/// Everything but success is an expected outcome; only back pressure and an admin action are worth an
-/// immediate retry.
+/// The result of an offer. Each failure is an expected outcome. Only back pressure and an admin action are
+/// worth an immediate retry.
 class [[nodiscard]] OfferResult {
   public:
+    /// Wraps a position, or one of the negative constants.
     constexpr explicit OfferResult(std::int64_t raw) : raw_(raw) {}
 
     /// The message is in the log; position() is the stream position after it.
     [[nodiscard]] constexpr bool is_ok() const { return raw_ >= 0; }
+    /// The same as is_ok().
     constexpr explicit operator bool() const { return is_ok(); }
+    /// The stream's position after the message, if is_ok().
     [[nodiscard]] constexpr std::int64_t position() const { return raw_; }
 
     /// Nobody subscribes (yet), or receivers went away.
@@ -36,7 +39,9 @@ class [[nodiscard]] OfferResult {
         return is_back_pressured() || is_admin_action();
     }
 
+    /// The position, or one of the negative constants.
     [[nodiscard]] constexpr std::int64_t raw() const { return raw_; }
+    /// Describes the result, as in `back pressured`.
     [[nodiscard]] constexpr std::string_view to_string() const {
         switch (raw_) {
             case kNotConnected: return "not connected";
@@ -49,12 +54,12 @@ class [[nodiscard]] OfferResult {
         }
     }
 
-    static constexpr std::int64_t kNotConnected = -1;
-    static constexpr std::int64_t kBackPressured = -2;
-    static constexpr std::int64_t kAdminAction = -3;
-    static constexpr std::int64_t kClosed = -4;
-    static constexpr std::int64_t kMaxPositionExceeded = -5;
-    static constexpr std::int64_t kBadLength = -6;
+    static constexpr std::int64_t kNotConnected = -1;         ///< see is_not_connected()
+    static constexpr std::int64_t kBackPressured = -2;        ///< see is_back_pressured()
+    static constexpr std::int64_t kAdminAction = -3;          ///< see is_admin_action()
+    static constexpr std::int64_t kClosed = -4;               ///< see is_closed()
+    static constexpr std::int64_t kMaxPositionExceeded = -5;  ///< see is_max_position_exceeded()
+    static constexpr std::int64_t kBadLength = -6;            ///< see is_bad_length()
 
   private:
     std::int64_t raw_;

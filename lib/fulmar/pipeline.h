@@ -23,8 +23,10 @@ namespace fulmar {
 
 class Stage;
 
+/// An application that consists of stages, as fulmar/pipeline.h describes.
 class Pipeline final : public Application {
   public:
+    /// The stages before the last one, in the order in which a message passes them.
     using Stages = std::vector<std::shared_ptr<Stage>>;
 
     /// The last stage may be any application. A stage belongs to one pipeline at a time.

@@ -13,9 +13,11 @@
 
 namespace fulmar {
 
-/// Made by Client::add_publication. The log stays mapped as long as this object lives.
+/// A stream that several writers may share. Client::add_publication() makes it. The log stays mapped while
+/// this object lives.
 class Publication final : public client::PublicationBase {
   public:
+    /// Internal: for Fulmar's own libraries; programs should not use it.
     explicit Publication(client::PublicationInit init) : PublicationBase(std::move(init)) {}
 
     /// Copies one message into the log, in fragments if it exceeds max_payload_length().
@@ -56,7 +58,7 @@ class Publication final : public client::PublicationBase {
         return claimed(position);
     }
 
-    /// Stream position producers have reached; -4 when closed.
+    /// The position that the writers have reached, or OfferResult::kClosed.
     [[nodiscard]] std::int64_t position() const {
         return is_closed() ? OfferResult::kClosed : log().producer_position();
     }

@@ -18,22 +18,25 @@ namespace fulmar {
 
 /// What a rehearsal has found so far.
 struct Findings {
-    static constexpr std::size_t kDifferencesKept = 100;
-    static constexpr std::size_t kOutputsKept = 16;
+    static constexpr std::size_t kDifferencesKept = 100;  ///< the most entries of `first`
+    static constexpr std::size_t kOutputsKept = 16;       ///< the most outputs that a Difference keeps
 
+    /// An input or an output of the application.
     struct Message {
-        SourceId source = kEverybody;  ///< an input's writer, or an output's recipient
-        std::vector<std::byte> bytes{};
+        SourceId source = kEverybody;    ///< an input's writer, or an output's recipient
+        std::vector<std::byte> bytes{};  ///< the content
     };
+    /// What differs.
     enum class Kind : std::uint8_t {
         kOutputs,   ///< The outputs that `index` has caused differ.
         kState,     ///< The state hashes after `index` differ.
         kRefusal,   ///< The log refused an output at `index` as too long, but this build has no such output.
         kSnapshot,  ///< The build's snapshot after `index` cannot be taken, or fails its check.
     };
+    /// One place at which the build differs from the log.
     struct Difference {
-        Kind kind = Kind::kOutputs;
-        std::uint64_t index = 0;
+        Kind kind = Kind::kOutputs;  ///< what differs
+        std::uint64_t index = 0;     ///< where it differs
         /// The input message that the application received at `index`. It is empty if that index is not a
         /// message, or if the rehearsal's bounded buffer of inputs no longer held the message.
         std::optional<Message> input{};
@@ -47,11 +50,12 @@ struct Findings {
 
     std::uint64_t outputs = 0;  ///< the log's outputs that were compared
     std::uint64_t states = 0;   ///< the log's state hashes that were compared: those of the build's version
-    std::uint64_t differences = 0;
+    std::uint64_t differences = 0;    ///< the number of all differences
     std::vector<Difference> first{};  ///< the first differences, up to kDifferencesKept
     std::uint64_t snapshots = 0;      ///< the build's own snapshots that were checked; 0 except in follow()
 };
 
+/// What replay() reads and compares.
 struct ReplayOptions {
     std::string dir;  ///< a member's directory, or a backup
     /// The first index to compare. The replay begins at the newest snapshot before that index. With 0 it
@@ -69,17 +73,19 @@ struct ReplayOptions {
     std::optional<std::uint32_t> act_as{};
 };
 
+/// The result of replay().
 struct ReplayOutcome {
+    /// The result in brief, which is also the exit status of `--replay`.
     enum class Verdict : std::uint8_t {
-        kEqual = 0,
+        kEqual = 0,      ///< The build agrees with the log.
         kDifferent = 1,  ///< There are differences, or the application threw.
         kUnknown = 2,    ///< Nothing was compared, or the log or a snapshot could not be read.
     };
 
-    Verdict verdict = Verdict::kUnknown;
-    Findings findings{};
-    std::uint64_t from = 0;  ///< the first index that was compared
-    std::uint64_t to = 0;    ///< the last index that was handled
+    Verdict verdict = Verdict::kUnknown;  ///< the result in brief
+    Findings findings{};                  ///< the counts and the differences
+    std::uint64_t from = 0;               ///< the first index that was compared
+    std::uint64_t to = 0;                 ///< the last index that was handled
     /// How many outputs the build wrote after the log's last output. They do not count as differences.
     std::uint64_t cut_off = 0;
     std::optional<Error> error{};           ///< why the replay has ended early, or has compared nothing

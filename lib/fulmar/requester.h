@@ -29,6 +29,7 @@ namespace fulmar {
 
 /// How a request has ended.
 struct Answer {
+    /// The ways in which a request can end.
     enum class Outcome : std::uint8_t {
         kAnswered,  ///< The application has replied while it handled the request.
         kRefused,   ///< The request is not in the order and never will be, so it is safe to repeat.
@@ -37,7 +38,7 @@ struct Answer {
         kTimedOut,
     };
 
-    Outcome outcome = Outcome::kRefused;
+    Outcome outcome = Outcome::kRefused;  ///< how this request has ended
     /// Meaningful only with Outcome::kTimedOut. If true, the application has handled the request or will do
     /// so. If false, the request may still enter the order later.
     bool is_in_order = false;
@@ -45,13 +46,16 @@ struct Answer {
     /// The application's answer. For the other outcomes, one line of text that says why there is no answer.
     std::vector<std::byte> bytes{};
 
+    /// The same bytes as text.
     [[nodiscard]] std::string_view text() const { return Sequenced{.bytes = bytes}.text(); }
+    /// Whether the application has answered.
     [[nodiscard]] explicit operator bool() const { return outcome == Outcome::kAnswered; }
 };
 
+/// How a Requester connects, and what it receives.
 struct RequesterOptions {
-    ClientOptions driver{};
-    SequencerOptions sequencer{};
+    ClientOptions driver{};        ///< for the media driver's client
+    SequencerOptions sequencer{};  ///< how to reach the members
     /// The gateway's name. A newer gateway of this name ends the older one with EndReason::kFenced.
     std::string name{};
     /// The application that receives the requests. It may be empty if the cluster has only one application.
@@ -80,27 +84,32 @@ struct RequesterOptions {
     /// Lets open() start a media driver on a new thread, unless a driver runs in the default directory. The
     /// program must link a driver library. Naming a driver's directory turns this option off.
     bool starts_driver = false;
-    Reads reads = Reads::kDefault;
+    Reads reads = Reads::kDefault;  ///< what the members send to this gateway
 };
 
+/// Sends requests and receives their answers, as fulmar/requester.h describes.
 class Requester {
   public:
     /// A request's content, as text or as bytes. The requester copies it.
     struct Request {
+        /// Views a text.
         Request(const std::convertible_to<std::string_view> auto& text)
             : bytes(std::as_bytes(std::span(std::string_view(text)))) {}
+        /// Views bytes.
         Request(const std::convertible_to<std::span<const std::byte>> auto& raw) : bytes(raw) {}
-        std::span<const std::byte> bytes;
+        std::span<const std::byte> bytes;  ///< the content
     };
     /// A time limit, given as a std::chrono duration such as `5s`, or as `fulmar::seconds(5)`.
     struct Timeout {
+        /// Takes a Duration.
         Timeout(Duration given) : length(given) {}
+        /// Takes a std::chrono duration. A negative one counts as 0.
         template <class Chrono, class Unit = typename Chrono::period>
         Timeout(Chrono given) {
             const double ns = static_cast<double>(given.count()) * Unit::num / Unit::den * 1e9;
             length.ns = ns > 0 ? static_cast<std::int64_t>(ns < 1e18 ? ns : 1e18) : 0;
         }
-        Duration length;
+        Duration length;  ///< the limit
     };
     /// Receives a request's outcome. It may call request(), but neither call() nor poll(). If a callback
     /// throws, poll() or call() first serves the other requests, and then rethrows the exception.
@@ -116,8 +125,11 @@ class Requester {
     [[nodiscard]] static Result<Requester> open(RequesterOptions options);
 
     class Core;
+    /// Internal: for Fulmar's own libraries; programs should not use it.
     explicit Requester(std::unique_ptr<Core> core);
+    /// Takes over the other's gateway and requests.
     Requester(Requester&& other) noexcept;
+    /// Replaces this requester by the other.
     Requester& operator=(Requester&& other) noexcept;
     /// Waits until each open request is in the order, regardless of its timeout, and gives up after 5 s
     /// without progress. No callback of a request is called. Requests that may be lost are reported to
@@ -144,6 +156,7 @@ class Requester {
     /// members have purged messages that `on_message` has not received, or the cluster has lost a part of its
     /// order. That loss is EndReason::kOtherHistory, and may have undone even answered requests.
     [[nodiscard]] const std::optional<Error>& error() const;
+    /// The cause of error(), for programs to branch on.
     [[nodiscard]] EndReason end_reason() const;
 
   private:

@@ -1,5 +1,4 @@
-/// Result<T>: a value or the reason there is none, with std::expected's names so that an alias can
-/// replace it once the compilers we support have it.
+/// A Result holds a value, or the reason why there is none. Its functions have the names of std::expected's.
 /// threads: values, no sharing.  errors: reading the wrong side stops the process, with the error if there is one.
 #pragma once
 
@@ -16,8 +15,9 @@ namespace fulmar {
 /// The error side of a Result, so that a T convertible to E cannot be mistaken for one.
 template <class E>
 struct Unexpected {
-    E error;
+    E error;  ///< the reason
 };
+/// Deduces the error's type.
 template <class E>
 Unexpected(E) -> Unexpected<E>;
 
@@ -39,34 +39,49 @@ template <class E>
 }
 }  // namespace detail
 
+/// A value of type T, or an error of type E. Reading the side that it does not hold stops the process.
 template <class T, class E = Error>
 class [[nodiscard]] Result {
   public:
-    using value_type = T;
-    using error_type = E;
+    using value_type = T;  ///< the value's type
+    using error_type = E;  ///< the error's type
 
+    /// Holds a value.
     Result(T value) : state_(std::in_place_index<0>, std::move(value)) {}
+    /// Holds an error, usually that of fail().
     template <class G>
     Result(Unexpected<G> unexpected) : state_(std::in_place_index<1>, std::move(unexpected.error)) {}
 
+    /// Whether it holds a value.
     [[nodiscard]] bool has_value() const { return state_.index() == 0; }
+    /// The same as has_value().
     explicit operator bool() const { return has_value(); }
 
+    /// Returns the value. If there is none, it prints the error and stops the process.
     [[nodiscard]] T& value() & { return checked(); }
+    /// Like the overload above, for a constant result.
     [[nodiscard]] const T& value() const& { return const_cast<Result*>(this)->checked(); }
+    /// Moves the value out.
     [[nodiscard]] T&& value() && { return std::move(checked()); }
+    /// The same as value().
     T& operator*() & { return checked(); }
+    /// The same as value().
     const T& operator*() const& { return const_cast<Result*>(this)->checked(); }
+    /// The same as value().
     T&& operator*() && { return std::move(checked()); }
+    /// Accesses a member of value().
     T* operator->() { return &checked(); }
+    /// Accesses a member of value().
     const T* operator->() const { return &const_cast<Result*>(this)->checked(); }
 
+    /// Returns the error. If there is none, it stops the process.
     [[nodiscard]] const E& error() const& {
         if (has_value()) {
             detail::bad_result_access();
         }
         return *std::get_if<1>(&state_);
     }
+    /// Moves the error out.
     [[nodiscard]] E&& error() && {
         if (has_value()) {
             detail::bad_result_access();
@@ -85,8 +100,9 @@ class [[nodiscard]] Result {
     std::variant<T, E> state_;
 };
 
-/// A Result without a value: success or the reason there is none.
+/// The value of a Status.
 struct Done {};
+/// Success, or the reason for a failure.
 using Status = Result<Done>;
 
 /// Builds the error side in one line: `return fail(ErrorCode::kInvalidChannel, "mtu=9 ...");`
@@ -104,7 +120,7 @@ using Status = Result<Done>;
     }                                                                  \
     auto name = std::move(name##_result).value()
 
-/// The same for a Status, where only failure matters.
+/// Like FULMAR_TRY(), for a Status.
 #define FULMAR_TRY_VOID(expression)                                        \
     do {                                                                   \
         auto fulmar_status = (expression);                                 \

@@ -24,8 +24,9 @@
 
 namespace fulmar {
 
+/// The result of pin_thread().
 struct PinnedCpu {
-    int cpu = kAnyCpu;
+    int cpu = kAnyCpu;  ///< the processor that the thread has now
     /// Another polling thread of Fulmar, in any process, had this core already. Each then delays the other.
     bool is_shared = false;
 };
@@ -37,10 +38,18 @@ struct PinnedCpu {
 [[nodiscard]] Result<PinnedCpu> pin_thread(int cpu);
 
 /// How many threads may write to a ring.
-enum class Producers : std::uint8_t { kOne, kMany };
+enum class Producers : std::uint8_t {
+    kOne,  ///< only one thread
+    kMany  ///< any number of threads
+};
 
 /// A record is in the ring only after kOk. Only kFull is worth a retry.
-enum class [[nodiscard]] WriteResult : std::uint8_t{kOk, kFull, kTooLong, kNegativeType};
+enum class [[nodiscard]] WriteResult : std::uint8_t{
+    kOk,           ///< the record was written
+    kFull,         ///< the ring has no room now
+    kTooLong,      ///< the record exceeds max_record_length()
+    kNegativeType  ///< the type is below 0
+};
 
 /// Carries byte records of any length. Each has a type, whose meaning is the program's own.
 template <Producers kProducers>
@@ -50,7 +59,9 @@ class RecordRing {
     /// errors: ErrorCode::kGeneric unless the capacity is a power of two from 64 to 2^30, or without memory.
     [[nodiscard]] static Result<RecordRing> create(std::size_t capacity_bytes);
 
+    /// Takes over the other's records.
     RecordRing(RecordRing&&) noexcept;
+    /// Frees this ring, and takes over the other's records.
     RecordRing& operator=(RecordRing&&) noexcept;
     ~RecordRing();
 
@@ -124,6 +135,7 @@ class ValueRing {
         return records_.poll(on_record, limit);
     }
 
+    /// See RecordRing::bind_memory().
     [[nodiscard]] Status bind_memory(int cpu) { return records_.bind_memory(cpu); }
 
   private:
@@ -135,10 +147,14 @@ class ValueRing {
     RecordRing<kProducers> records_;
 };
 
+/// A ring of records with one writer.
 using SpscRecordRing = RecordRing<Producers::kOne>;
+/// A ring of records with any number of writers.
 using MpscRecordRing = RecordRing<Producers::kMany>;
+/// A ring of values with one writer.
 template <class T>
 using SpscValueRing = ValueRing<T, Producers::kOne>;
+/// A ring of values with any number of writers.
 template <class T>
 using MpscValueRing = ValueRing<T, Producers::kMany>;
 

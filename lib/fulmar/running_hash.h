@@ -23,14 +23,15 @@
 
 namespace fulmar {
 
+/// A hash of a collection that is updated with each change, as fulmar/running_hash.h describes.
 class RunningHash {
   public:
-    /// The arguments form one entry. Each is an integer, an enum, a text or a span of bytes.
+    /// Adds an entry, whose fields are the arguments. Each is an integer, an enum, a text or a span of bytes.
     template <class... Fields>
     constexpr void add(const Fields&... entry) {
         sum_ += hash_of(entry...);
     }
-    /// The arguments must have the values with which the entry was added.
+    /// Removes an entry. The arguments must have the values with which it was added.
     template <class... Fields>
     constexpr void remove(const Fields&... entry) {
         sum_ -= hash_of(entry...);

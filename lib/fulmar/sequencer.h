@@ -33,6 +33,7 @@ namespace fulmar {
 /// The longest name of a gateway, an application or a replica.  units: bytes
 inline constexpr std::size_t kSequencerNameMax = 255;
 
+/// How a gateway or a follower reaches the members.
 struct SequencerOptions {
     /// The members' client addresses: `id=host:port`, separated by commas. A member's feed uses that port
     /// plus 4.
@@ -41,8 +42,8 @@ struct SequencerOptions {
     /// the members are on other machines, open() and join() replace the default with the local address that
     /// has a route to them (fulmar/route.h).
     std::string channel{kLocalChannel};
-    Duration connect_timeout = seconds(10);
-    CredentialsSupplier credentials;
+    Duration connect_timeout = seconds(10);  ///< how long to wait for the cluster
+    CredentialsSupplier credentials;         ///< the login; default: none
     /// Receives errors after which the operation is retried.
     std::function<void(const Error&)> on_error;
 };
@@ -61,15 +62,16 @@ enum class Reads : std::uint8_t {
     kInboxAndPublished,
 };
 
+/// The options of Gateway::open().
 struct GatewayOptions {
-    SequencerOptions sequencer;
+    SequencerOptions sequencer;  ///< how to reach the members
     /// The name under which the gateway writes. A newer gateway with the same name fences the older one.
     std::string name;
     /// Messages to this gateway are replayed from this index on, before new ones arrive. 0: no replay.
     /// An index beyond the end of the order replays nothing either, and is reported to on_error.
     std::uint64_t from = 0;
     /// To resume after a restart, pass the last Gateway::bookmark(). The replay begins after the bookmark's
-    /// index. If the cluster has lost that index, the replay begins after Survived::index instead.
+    /// index. If the cluster has lost that index, the replay begins after Gateway::Survived::index instead.
     /// If `from` is not 0, the replay begins at `from`, even with a bookmark.
     std::optional<Bookmark> bookmark{};
     /// If true, connect_timeout limits only open(). An open gateway then keeps its messages for as long as
@@ -79,16 +81,18 @@ struct GatewayOptions {
     /// unless the log is full. open() fails with EndReason::kRefused if the cluster has no application of
     /// this name.
     std::string application{};
-    Reads reads = Reads::kDefault;
+    Reads reads = Reads::kDefault;  ///< what the members send to this gateway
 };
 
+/// Writes messages from outside into the order, each once, and receives the messages that are addressed to
+/// it.
 class Gateway {
   public:
     /// The last message that the previous gateway of this name got into the order. Whatever that gateway sent
     /// later is not in the order, and never will be. A gateway whose open() failed does not count.
     struct Previous {
         std::uint64_t sequence = 0;  ///< 0: there is no such message
-        std::uint64_t index = 0;
+        std::uint64_t index = 0;     ///< the message's index in the order
     };
     /// For a gateway that resumes from a bookmark: what the cluster still has from before the restart.
     struct Survived {
@@ -106,9 +110,10 @@ class Gateway {
     /// within the members' `session-timeout`. Otherwise the cluster declares the gateway gone.
     using Handler = std::function<void(const Sequenced&)>;
 
-    /// The limits on messages in flight. They are high enough that a gateway can keep sending at full rate
+    /// The most messages in flight. Both limits are high enough that a gateway can keep sending at full rate
     /// while the cluster elects a leader.
     static constexpr std::uint64_t kOpenMessagesMax = std::uint64_t{1} << 19;
+    /// The most bytes in flight.
     static constexpr std::size_t kOpenBytesMax = std::size_t{64} << 20;
 
     /// Opens a gateway, and waits for up to connect_timeout until the cluster has accepted it.
@@ -117,6 +122,7 @@ class Gateway {
     [[nodiscard]] static Result<std::unique_ptr<Gateway>> open(
         Client& client, GatewayOptions options, EndReason& reason);
     class Core;
+    /// Internal: for Fulmar's own libraries; programs should not use it.
     explicit Gateway(std::unique_ptr<Core> core);
     /// Waits until all open_messages() are in the order, and gives up after 5 s without progress. Any that
     /// remain are reported to on_error. No handler is called, so a refusal goes unnoticed.
@@ -124,11 +130,13 @@ class Gateway {
     Gateway(const Gateway&) = delete;
     Gateway& operator=(const Gateway&) = delete;
 
+    /// Says what the previous gateway of this name got into the order.
     [[nodiscard]] const Previous& previous() const;
     /// Returns how much of the earlier run the cluster still has. It is empty if open() had no bookmark.
     [[nodiscard]] const std::optional<Survived>& survived() const;
     /// Returns the place after the last message that the handler has received, for GatewayOptions::bookmark.
     [[nodiscard]] Bookmark bookmark() const;
+    /// The id under which this gateway writes.
     [[nodiscard]] SourceId id() const;
     /// Sends to everybody, and returns the message's sequence number, from 1 on. It fails if too many
     /// messages are in flight, if the message is longer than max_length(), or if error() is set.
@@ -146,6 +154,7 @@ class Gateway {
     [[nodiscard]] Instant next_due(Instant now) const;
     /// The number of sent messages that are not yet known to be in the order.
     [[nodiscard]] std::uint64_t open_messages() const;
+    /// Why the gateway has ended, if it has.
     [[nodiscard]] const std::optional<Error>& error() const;
     /// Why the gateway has ended. It is kNone until error() is set.
     [[nodiscard]] EndReason end_reason() const;
@@ -161,8 +170,9 @@ enum class FirstIndex : std::uint8_t {
     kNow,     ///< the end of the order
 };
 
+/// The options of Follower::join().
 struct FollowerOptions {
-    SequencerOptions sequencer;
+    SequencerOptions sequencer;  ///< how to reach the members
     /// The name that distinguishes this replica from the others. It is required if the replica writes or may
     /// be promoted.
     std::string replica;
@@ -172,7 +182,7 @@ struct FollowerOptions {
     /// This replica's own folder for snapshots, or empty for none. It caches the members' snapshots, so a
     /// restart is quicker. With a folder, a snapshot is also taken every `snapshot_interval` and by close().
     std::string snapshots;
-    Duration snapshot_interval = seconds(60);
+    Duration snapshot_interval = seconds(60);  ///< between the snapshots in that folder
     /// If true, the follower ignores connect_timeout, and waits for the cluster without a time limit. It
     /// reports the wait to on_error.
     bool waits_for_cluster = false;
@@ -182,7 +192,7 @@ struct FollowerOptions {
     /// If true, an observer registers its applications with the cluster. The members then keep the
     /// applications' snapshots and the log after them. Replicas that have a name always register.
     bool registers = false;
-    FirstIndex start = FirstIndex::kOldest;
+    FirstIndex start = FirstIndex::kOldest;  ///< where a new application begins to read
     /// Receives a line every few seconds while a large snapshot is fetched or loaded.
     std::function<void(std::string_view)> on_progress{};
     /// If true, the follower rehearses on the live order (fulmar/rehearsal.h), and reports its findings to
@@ -219,6 +229,7 @@ class Follower {
     [[nodiscard]] static Result<std::unique_ptr<Follower>> join(
         Client& client, FollowerOptions options, EndReason& reason);
     class Core;
+    /// Internal: for Fulmar's own libraries; programs should not use it.
     explicit Follower(std::unique_ptr<Core> core);
     ~Follower();
     Follower(const Follower&) = delete;
@@ -227,6 +238,7 @@ class Follower {
     /// Adds an application. Call this before the first poll. `group` is the name under which the
     /// application's replicas write. The application must outlive the follower.
     void add(std::string_view group, std::uint32_t version, Application& application);
+    /// Reads the order, calls the applications, and sends their messages. Returns the amount of work done.
     int poll(Instant now);
     /// When the next poll() is due. See Gateway::next_due().
     [[nodiscard]] Instant next_due(Instant now) const;

@@ -5,11 +5,12 @@
 ///
 /// Each source appears as a session whose id is the source's id. A message's position is its index.
 /// These features of a cluster have no counterpart in a sequencer:
-///   close_session()   returns false, because a service cannot end a source's connection
-///   principal         sessions have none; the sequencer checks who may write before it sequences
-///   query()           is never called, because nobody asks replicas directly
-///   on_role()         is never called, because replicas have no roles
-/// threads and errors: the same as for an Application.
+/// - close_session() returns false, because a service cannot end a source's connection.
+/// - Sessions have no principal. The sequencer checks who may write before it sequences.
+/// - query() is never called, because nobody asks replicas directly.
+/// - on_role() is never called, because replicas have no roles.
+///
+/// Threads and errors are as for an Application.
 #pragma once
 
 #include <cstddef>
@@ -26,6 +27,7 @@
 
 namespace fulmar {
 
+/// An Application that forwards the order to a ClusterService.
 class ServiceApplication final : public Application {
   public:
     /// `interval` is the number of indexes between comparisons of the replicas' states (hash_interval()).

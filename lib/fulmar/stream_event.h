@@ -9,7 +9,7 @@
 
 namespace fulmar {
 
-/// The numbers never change. Later versions may add causes.
+/// Why messages are missing. The numbers never change, and later versions may add causes.
 enum class GapCause : std::uint8_t {
     kPurged = 1,       ///< Retention has deleted the messages.
     kNotRecorded = 2,  ///< The archive was away, or could not record.
@@ -19,6 +19,7 @@ enum class GapCause : std::uint8_t {
     kOutage = 6,       ///< The archive was away, and cannot tell whether anybody has published meanwhile.
 };
 
+/// Returns the cause's name, such as `PURGED`.
 [[nodiscard]] constexpr std::string_view to_string(GapCause cause) {
     switch (cause) {
         case GapCause::kPurged: return "PURGED";
@@ -31,26 +32,29 @@ enum class GapCause : std::uint8_t {
     return "UNKNOWN";
 }
 
+/// A place in a stream at which messages are or may be missing.
 struct Gap {
-    GapCause cause = GapCause::kBrokenOff;
-    std::int32_t session_id = 0;  ///< of the publisher; 0 if it is not known
-    std::int64_t position = 0;    ///< where the gap begins in that publisher's stream
-    std::int64_t length = 0;      ///< in bytes of the stream, or for kOverrun in datagrams; 0: not known
-    std::string text{};           ///< one line for a log
+    GapCause cause = GapCause::kBrokenOff;  ///< why they are missing
+    std::int32_t session_id = 0;            ///< of the publisher; 0 if it is not known
+    std::int64_t position = 0;              ///< where the gap begins in that publisher's stream
+    std::int64_t length = 0;  ///< in bytes of the stream, or for kOverrun in datagrams; 0: not known
+    std::string text{};       ///< one line for a log
 
     /// Returns how many datagrams an overrun has lost, and 0 for any other cause.
     [[nodiscard]] std::int64_t datagrams() const { return cause == GapCause::kOverrun ? length : 0; }
 };
 
+/// A publisher has come or gone.
 struct PublisherChange {
-    std::int32_t session_id = 0;
-    bool has_come = true;  ///< Otherwise it has gone.
-    std::int64_t position = 0;
+    std::int32_t session_id = 0;  ///< identifies the publisher
+    bool has_come = true;         ///< Otherwise it has gone.
+    std::int64_t position = 0;    ///< where its stream begins or ends for this reader
 };
 
-/// They run on the thread that polls, in order with the messages.
+/// Handlers of a stream's events. They run on the thread that polls, in order with the messages.
 struct StreamHandlers {
     std::function<void(const Gap&)> on_gap{};  ///< Without it, a gap goes to the error handler.
+    /// Called when a publisher comes or goes.
     std::function<void(const PublisherChange&)> on_publisher{};
 };
 

@@ -18,6 +18,7 @@ namespace fulmar {
 namespace client {
 class Conductor;
 
+/// Internal: for Fulmar's own libraries; programs should not use it.
 struct SubscriptionInit {
     std::shared_ptr<Conductor> conductor;
     std::string channel;
@@ -27,12 +28,14 @@ struct SubscriptionInit {
 };
 }  // namespace client
 
-/// Made by Client::add_subscription. Images come and go by the client's conductor while it lives.
+/// Receives all sessions of a channel and stream. Client::add_subscription() makes it, and the client adds
+/// and removes its images.
 ///
 /// Fragment handlers are called as handler(std::span<const std::byte> payload, const Header&). A handler must
 /// not poll the same subscription nor close it.
 class Subscription final {
   public:
+    /// Internal: for Fulmar's own libraries; programs should not use it.
     explicit Subscription(client::SubscriptionInit init) : init_(std::move(init)) {}
     /// Does what close() does, but calls no handler if SubscriptionHandlers::quiet_destruction is set.
     ~Subscription();
@@ -45,7 +48,8 @@ class Subscription final {
         return poll_each(fragment_limit, [&](Image& image, int limit) { return image.poll(handler, limit); });
     }
 
-    /// The handler returns a ControlledAction, which applies to the image of its fragment.
+    /// Like poll(), with a handler that returns a ControlledAction. The action applies to the fragment's
+    /// image.
     template <class Handler>
     int controlled_poll(Handler&& handler, int fragment_limit) {
         return poll_each(
@@ -64,42 +68,53 @@ class Subscription final {
         return bytes;
     }
 
+    /// The channel with which it was added.
     [[nodiscard]] const std::string& channel() const { return init_.channel; }
+    /// Identifies the stream in its channel.
     [[nodiscard]] std::int32_t stream_id() const { return init_.stream_id; }
+    /// The id under which the driver knows this subscription.
     [[nodiscard]] std::int64_t registration_id() const { return init_.registration_id; }
 
     /// The images there are now. Pointers obey the rule of class Image.
     [[nodiscard]] std::span<Image* const> images() const { return images_.images(); }
+    /// The number of images.
     [[nodiscard]] std::size_t image_count() const { return images().size(); }
+    /// Whether there is no image.
     [[nodiscard]] bool has_no_images() const { return images().empty(); }
+    /// Returns a publisher's image, or null.
     [[nodiscard]] Image* image_by_session_id(std::int32_t session_id) const;
-    /// Some image is open.
+    /// Whether any image is open.
     [[nodiscard]] bool is_connected() const;
+    /// Whether the subscription or its client was closed.
     [[nodiscard]] bool is_closed() const { return closed_.load(std::memory_order_acquire); }
 
     /// Counter whose value is the channel's status; kNullCounterId for IPC and spies.
     [[nodiscard]] std::int32_t channel_status_id() const { return init_.channel_status_id; }
-    /// layout::kChannelActive once the channel works, kChannelErrored when it cannot.
+    /// The channel's status: 1 once it works, and -1 if it cannot.
     [[nodiscard]] std::int64_t channel_status() const;
     /// `address:port` this subscription listens on; ports are real where the channel said 0.
     [[nodiscard]] std::vector<std::string> local_socket_addresses() const;
 
-    /// Multi-destination subscription: the id to wait for with Client::find_operation.
+    /// Begins add_destination(), and returns an id for Client::find_operation().
     [[nodiscard]] Result<std::int64_t> async_add_destination(const std::string& destination_channel);
+    /// Begins remove_destination(), and returns an id for Client::find_operation().
     [[nodiscard]] Result<std::int64_t> async_remove_destination(const std::string& destination_channel);
+    /// Adds a destination to a channel with `control-mode=manual`, and waits for the driver.
     [[nodiscard]] Result<std::int64_t> add_destination(const std::string& destination_channel);
+    /// Removes a destination, and waits for the driver.
     [[nodiscard]] Status remove_destination(const std::string& destination_channel);
 
     /// Ends all images (their unavailable handlers run in this call). The driver is told without waiting for
     /// its answer. Idempotent.
     void close();
-    /// The same, with an id to wait for by Client::find_operation.  errors: it was closed before.
+    /// Like close(), and returns an id for Client::find_operation().
+    /// errors: it was closed before.
     [[nodiscard]] Result<std::int64_t> async_close();
-    /// The same, until the driver has done it. Then its port may be bound again, unless others listen there;
-    /// a stock driver answers a moment earlier.
+    /// Like close(), and waits until the driver has done it. The port may then be bound again, unless others
+    /// listen there. Aeron's drivers answer a moment earlier.
     [[nodiscard]] Status close_and_wait();
 
-    /// For the client's conductor, under its lock.
+    /// Internal: for the client's conductor, under its lock.
     [[nodiscard]] client::ImageSet& image_set() { return images_; }
     void mark_closed() { closed_.store(true, std::memory_order_release); }
 

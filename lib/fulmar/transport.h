@@ -8,7 +8,7 @@
 ///
 /// With a port, the driver runs inside the program, and a message goes from the device's queue to the handler
 /// on one thread. That needs the library fulmar-driver, or fulmar-socket-driver for `udp`.
-/// The implementation is in drivers/client_runtime.
+/// (drivers/client_runtime)
 /// threads: only the thread that opens it.
 #pragma once
 
@@ -30,6 +30,7 @@
 
 namespace fulmar {
 
+/// The options of Transport::open().
 struct TransportOptions {
     /// The port of an embedded driver, as in fulmard's `--port`: `udp`, `memif:server:/path`,
     /// `af_xdp:eth1,ip=10.0.0.2/24`, `pci:...`. If empty, the transport attaches to the driver in `dir` or in
@@ -52,6 +53,7 @@ struct TransportOptions {
     bool ends_at_signal = false;
 };
 
+/// A client with its streams, its idle strategy and an optional driver, as fulmar/transport.h describes.
 class Transport {
   public:
     /// Starts an embedded media driver, or attaches to a running one. See TransportOptions::port.
@@ -62,7 +64,9 @@ class Transport {
     [[nodiscard]] static Result<Transport> open(int argc, char** argv, TransportOptions options = {});
 
     class Core;
+    /// Internal: for Fulmar's own libraries; programs should not use it.
     explicit Transport(std::unique_ptr<Core> core);
+    /// Takes over the other's driver and streams.
     Transport(Transport&& other) noexcept;
     Transport& operator=(Transport&& other) = delete;
     /// An embedded driver first delivers the messages that the publications have accepted, as

@@ -28,6 +28,7 @@ class Waker {
 
     /// A default-constructed Waker does nothing.
     Waker() = default;
+    /// Internal: for Fulmar's own libraries; programs should not use it.
     explicit Waker(std::shared_ptr<Core> core) : core_(std::move(core)) {}
 
     /// Ends the waiter's current or next sleep. It makes a system call only if the waiter sleeps.
@@ -38,6 +39,7 @@ class Waker {
     std::shared_ptr<Core> core_;
 };
 
+/// Puts a polling thread to sleep until it has work, as fulmar/waiter.h describes.
 class Waiter {
   public:
     class Core;
@@ -53,25 +55,29 @@ class Waiter {
         std::uint64_t looks = 0;      ///< by the periodic check for writers that ring no doorbell
     };
 
-    /// Creates a waiter that watches nothing yet. It is defined in drivers/client_runtime.
+    /// Creates a waiter that watches nothing yet.  (drivers/client_runtime)
     Waiter();
     /// Creates a waiter that watches `client`. It never sleeps if the client runs where threads cannot block,
     /// such as in a simulation.
     explicit Waiter(Client& client);
+    /// Internal: for Fulmar's own libraries; programs should not use it.
     explicit Waiter(std::unique_ptr<Core> core);
     ~Waiter();
+    /// Takes over what the other watches.
     Waiter(Waiter&& other) noexcept;
+    /// Replaces this waiter by the other.
     Waiter& operator=(Waiter&& other) noexcept;
 
     /// Makes the waiter wake when any image of the client gets a frame or ends, when the driver sends an
     /// event, and when a back-pressured publication gets room. If the client has no thread of its own, the
     /// loop must poll it.
     void watch(Client& client);
-    /// Watches a driver that the loop itself polls (Threading::kInline). The waiter then wakes for the
+    /// Watches a driver that the loop itself polls (an inline one). The waiter then wakes for the
     /// driver's packets, commands, offers and timers. A driver with threads of its own needs no watching.
     void watch(MediaDriver& driver);
     /// Wakes the loop while `descriptor` is readable. The loop must read it, and forget() it before closing.
     void watch(int descriptor);
+    /// Stops watching a descriptor.
     void forget(int descriptor);
 
     /// Ends a round of the loop. `work_count` is the amount of work that the round did. After a round without
@@ -99,9 +105,11 @@ class Waiter {
     /// descriptor() is readable, and needs no timeout. Otherwise the loop must poll again without blocking.
     [[nodiscard]] bool may_block(int work_count, Instant deadline = Instant::never());
 
+    /// Returns an object with which other threads wake this waiter.
     [[nodiscard]] Waker waker() const;
     /// The clock of the deadlines, which is also that of Client::now().
     [[nodiscard]] Instant now() const;
+    /// How the sleeps so far have ended.
     [[nodiscard]] Counts counts() const;
 
     /// Internal: for Fulmar's own libraries; programs should not use it.

@@ -19,6 +19,9 @@ test('lint settings', find_program('python3'), args: files('../../scripts/checks
 # The public headers take nothing new from the inner modules.
 test('lint public interface', find_program('python3'), args: files('../../scripts/checks/public_interface.py'), env: lint_env,
     suite: of_sources)
+# Each public name has a comment, and the API reference has no broken link.
+test('lint api reference', find_program('python3'), args: [files('../../scripts/packaging/api_reference.py'), '--check'], env: lint_env,
+    suite: of_sources, timeout: 120)
 # Pages and the texts that users read avoid a few words that are always wrong.
 test('lint wording', find_program('python3'), args: files('../../scripts/checks/wording.py'), env: lint_env, suite: of_sources,
     timeout: 120)

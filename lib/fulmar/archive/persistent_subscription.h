@@ -1,6 +1,6 @@
-/// A stream that is never missed: replayed from its recording as long as there is something to catch up with,
-/// received live when not, and replayed again when the live stream went away and left something behind. Two
-/// subscriptions, and messages come whole, in order and once, whichever of them has them.
+/// A subscription that misses no message of a recorded stream. It replays the recording until it has caught
+/// up, and then receives the live stream. If it loses the live stream, it replays again. Messages arrive
+/// whole, in order and once.
 ///
 ///     PersistentSubscriptionOptions options;
 ///     options.recording_id = id;
@@ -33,47 +33,53 @@
 
 namespace fulmar {
 
-/// Where a persistent subscription begins.
-inline constexpr std::int64_t kFromStart = -1;  ///< with the recording
-inline constexpr std::int64_t kFromLive = -2;   ///< with what comes from now on
+/// As a start position: begins at the recording's start.
+inline constexpr std::int64_t kFromStart = -1;
+inline constexpr std::int64_t kFromLive = -2;  ///< as a start position: begins with new messages
 
+/// What a PersistentSubscription reads.
 struct PersistentSubscriptionOptions {
-    std::int64_t recording_id = kNullRecordingId;
+    std::int64_t recording_id = kNullRecordingId;  ///< the recording of the live stream
     /// kFromStart, kFromLive, or where a message begins.
     std::int64_t start_position = kFromStart;
-    /// It carries one session at a time.
+    /// The live stream's channel. It must carry one session at a time.
     std::string live_channel;
-    std::int32_t live_stream_id = 0;
-    /// Where the archive sends replays; a wildcard port is seen to. This default is replaced by the address
-    /// to which the archive sends its responses.
+    std::int32_t live_stream_id = 0;  ///< the live stream's id
+    /// Where the archive sends replays. Port 0 takes a free port. The default is replaced by the address to
+    /// which the archive sends its responses.
     std::string replay_channel = "aeron:udp?endpoint=localhost:0";
-    std::int32_t replay_stream_id = 0;
+    std::int32_t replay_stream_id = 0;  ///< the stream id of replays
+    /// Called when the subscription has joined the live stream.
     std::function<void()> on_live_joined;
+    /// Called when the subscription has left the live stream.
     std::function<void()> on_live_left;
 };
 
+/// Reads a stream from its recording and live, as fulmar/archive/persistent_subscription.h describes.
 class PersistentSubscription {
   public:
+    /// What the subscription is doing.
     enum class State : std::uint8_t {
-        kDescribe,
-        kStartReplay,
-        kReplay,
-        kSwitch,
-        kAwaitLive,
-        kLive,
-        kFailed,
-        kClosed
+        kDescribe,     ///< asks the archive about the recording
+        kStartReplay,  ///< asks for a replay
+        kReplay,       ///< reads the replay
+        kSwitch,       ///< reads the replay up to where it has joined the live stream
+        kAwaitLive,    ///< waits for the live stream
+        kLive,         ///< reads the live stream
+        kFailed,       ///< has ended with error()
+        kClosed        ///< was closed
     };
 
-    /// The archive outlives it.  errors: channels that are none.
+    /// Creates a subscription. The archive's client must outlive it.
+    /// errors: a channel is malformed.
     [[nodiscard]] static ArchiveResult<std::unique_ptr<PersistentSubscription>> create(
         ArchiveClient& archive, PersistentSubscriptionOptions options);
     ~PersistentSubscription() { close(); }
     PersistentSubscription(const PersistentSubscription&) = delete;
     PersistentSubscription& operator=(const PersistentSubscription&) = delete;
 
-    /// Moves it on, and delivers whole messages of up to `fragment_limit` fragments:
-    /// handler(std::span<const std::byte>, const Header&). Returns work done.
+    /// Does the subscription's work, and delivers whole messages of up to `fragment_limit` fragments, as
+    /// `handler(std::span<const std::byte>, const Header&)`. Returns the amount of work done.
     template <class Handler>
     int poll(Handler&& handler, int fragment_limit) {
         const int work = do_work();
@@ -90,17 +96,21 @@ class PersistentSubscription {
         return work;
     }
 
+    /// What the subscription is doing.
     [[nodiscard]] State state() const { return state_; }
+    /// Whether messages come from the live stream.
     [[nodiscard]] bool is_live() const { return state_ == State::kLive; }
+    /// Whether messages come from the recording.
     [[nodiscard]] bool is_replaying() const { return state_ == State::kReplay || state_ == State::kSwitch; }
+    /// Whether it has ended with error().
     [[nodiscard]] bool has_failed() const { return state_ == State::kFailed; }
     /// Why it failed.
     [[nodiscard]] const std::optional<ArchiveError>& error() const { return error_; }
-    /// The end of the last message delivered: where another one would go on. Negative before the beginning is
-    /// known.
+    /// The end of the last delivered message, where another subscription could continue. It is negative until
+    /// the start is known.
     [[nodiscard]] std::int64_t position() const { return position_; }
 
-    /// Idempotent.
+    /// Ends the subscription. Further calls do nothing.
     void close();
 
   private:
@@ -187,6 +197,7 @@ class PersistentSubscription {
     std::unique_ptr<Subscription> closed_;  ///< outlives a poll whose handler has called close()
 };
 
+/// Returns the state's name.
 [[nodiscard]] std::string_view to_string(PersistentSubscription::State state);
 
 }  // namespace fulmar

@@ -1,5 +1,5 @@
-/// How far a recording is, read from the counter that the archive keeps for it in its driver's counters file:
-/// without a request, for clients of that driver.
+/// Reads a recording's position from the counter that the archive keeps in its driver. This needs no request,
+/// and works only for clients of that driver.
 /// threads: any; the archive writes on while they read.  source: Aeron archive's rec-pos counter, type 100.
 #pragma once
 
@@ -12,34 +12,41 @@
 
 namespace fulmar {
 
+/// The type id of these counters.
 inline constexpr std::int32_t kRecordingPositionTypeId = 100;
-/// "Whichever archive it is" where an archive id is asked for.
+/// As an archive id: matches every archive.
 inline constexpr std::int64_t kAnyArchive = -1;
 
-/// The counter of an active recording. Archives may share a driver: say which one.
+/// Finds the counter of an active recording. Several archives may share a driver, so `archive_id` selects
+/// one.
 [[nodiscard]] std::optional<std::int32_t> find_recording_counter(
     const CountersReader& counters, std::int64_t recording_id, std::int64_t archive_id);
-/// The same by the session that is recorded.
+/// Finds the counter of the recording of a session.
 [[nodiscard]] std::optional<std::int32_t> find_recording_counter_by_session(
     const CountersReader& counters, std::int32_t session_id, std::int64_t archive_id);
 
-/// One recording's counter. A counter is freed when its recording stops and may become another's: each look
-/// makes sure that it is still the one.
+/// One recording's counter. The counter is freed when the recording stops, and may then be reused. So each
+/// read checks that it still belongs to the recording.
 class RecordingPosition {
   public:
-    /// Nothing when the counter is not that of an active recording. The counters outlive it.
+    /// Returns nothing unless the counter belongs to an active recording. `counters` must outlive the result.
     [[nodiscard]] static std::optional<RecordingPosition> open(
         const CountersReader& counters, std::int32_t counter_id);
 
+    /// The counter's id in the driver.
     [[nodiscard]] std::int32_t counter_id() const { return counter_id_; }
+    /// The recording's id in the catalog.
     [[nodiscard]] std::int64_t recording_id() const { return recording_id_; }
+    /// The session that is recorded.
     [[nodiscard]] std::int32_t session_id() const { return session_id_; }
+    /// The archive that records it.
     [[nodiscard]] std::int64_t archive_id() const { return archive_id_; }
     /// `address:port` of the publisher, or `aeron:ipc`; cut at what a key holds.
     [[nodiscard]] const std::string& source_identity() const { return source_identity_; }
 
+    /// Whether the recording has not stopped yet.
     [[nodiscard]] bool is_active() const;
-    /// kNullPosition once it has stopped.
+    /// The recording's position, or kNullPosition once it has stopped.
     [[nodiscard]] std::int64_t position() const;
 
   private:

@@ -1,6 +1,6 @@
-/// Catching up with a live stream from its recording, and then going on with the live stream, in one image
-/// and without a gap: a replay is received until it is close behind, then the live stream too, and the
-/// replay goes when both have met.
+/// Catches up with a live stream from its recording, and then continues with the live stream, in one image
+/// and without a gap. The live stream is added when the replay is close to it, and the replay is removed when
+/// both have met.
 ///
 ///     auto subscription = client->add_subscription("aeron:udp?control-mode=manual|session-id=7", stream_id);
 ///     auto merge = ReplayMerge::create(*archive, **subscription, {...});
@@ -23,45 +23,49 @@
 
 namespace fulmar {
 
+/// What a ReplayMerge reads.
 struct ReplayMergeOptions {
-    std::int64_t recording_id = kNullRecordingId;
-    std::int64_t start_position = 0;
-    /// What the archive publishes to, without endpoint: `aeron:udp?session-id=7`; the destination's is put
-    /// in.
+    std::int64_t recording_id = kNullRecordingId;  ///< the recording of the live stream
+    std::int64_t start_position = 0;               ///< where the replay begins
+    /// The channel of the replay without an endpoint, such as `aeron:udp?session-id=7`. The endpoint is taken
+    /// from `replay_destination`.
     std::string replay_channel = "aeron:udp";
     /// Where the replay is received, as the archive can reach it. This default is replaced by the address to
     /// which the archive sends its responses.
     std::string replay_destination = "aeron:udp?endpoint=localhost:0";
     /// Where the live stream is received.
     std::string live_destination;
-    /// How long nothing may move before it is given up.
+    /// The merge fails after this long without progress.
     Duration progress_timeout = seconds(5);
 };
 
+/// Merges a replay into a live stream, as fulmar/archive/replay_merge.h describes.
 class ReplayMerge {
   public:
+    /// What the merge is doing.
     enum class State : std::uint8_t {
-        kResolveReplayPort,
-        kGetRecordingPosition,
-        kReplay,
-        kCatchup,
-        kAttemptLiveJoin,
-        kMerged,
-        kFailed,
-        kClosed,
+        kResolveReplayPort,     ///< waits for the port of the replay's destination
+        kGetRecordingPosition,  ///< asks how far the recording is
+        kReplay,                ///< asks for the replay
+        kCatchup,               ///< reads the replay
+        kAttemptLiveJoin,       ///< adds the live stream, and waits until both meet
+        kMerged,                ///< reads only the live stream
+        kFailed,                ///< has ended with error()
+        kClosed,                ///< was closed
     };
 
-    /// Subscription and archive outlive it. The subscription has `control-mode=manual` and no destination
-    /// yet. errors: channels that cannot be merged.
+    /// Creates a merge. The subscription and the archive's client must outlive it. The subscription needs
+    /// `control-mode=manual`, and must have no destination yet.
+    /// errors: the channels cannot be merged.
     [[nodiscard]] static ArchiveResult<std::unique_ptr<ReplayMerge>> create(
         ArchiveClient& archive, Subscription& subscription, ReplayMergeOptions options);
     ~ReplayMerge() { close(); }
     ReplayMerge(const ReplayMerge&) = delete;
     ReplayMerge& operator=(const ReplayMerge&) = delete;
 
-    /// Moves the merge on; for who polls the image himself. Returns work done.
+    /// Advances the merge, for a program that polls image() itself. Returns the amount of work done.
     int do_work();
-    /// do_work, then fragments of the merged stream.
+    /// Calls do_work(), and then delivers fragments of the merged stream.
     template <class Handler>
     int poll(Handler&& handler, int fragment_limit) {
         const int work = do_work();
@@ -69,17 +73,21 @@ class ReplayMerge {
         return has_image() ? work + image_->poll(handler, fragment_limit) : work;
     }
 
+    /// What the merge is doing.
     [[nodiscard]] State state() const { return state_; }
+    /// Whether the merge is complete.
     [[nodiscard]] bool is_merged() const { return state_ == State::kMerged; }
+    /// Whether it has ended with error().
     [[nodiscard]] bool has_failed() const { return state_ == State::kFailed; }
     /// Why it failed.
     [[nodiscard]] const std::optional<ArchiveError>& error() const { return error_; }
+    /// Whether the live destination was added to the subscription.
     [[nodiscard]] bool is_live_added() const { return is_live_added_; }
     /// The merged stream; null before the replay has come. The pointer obeys the rule of class Image.
     [[nodiscard]] Image* image() const { return image_; }
 
-    /// Gives it up if it is not merged: the replay is stopped and its destination removed. A live destination
-    /// that was added stays. Idempotent.
+    /// Abandons an incomplete merge: stops the replay, and removes its destination. A live destination that
+    /// was added stays. Further calls do nothing.
     void close();
 
   private:
@@ -124,6 +132,7 @@ class ReplayMerge {
     std::int64_t image_id_ = -1;  ///< its correlation id
 };
 
+/// Returns the state's name.
 [[nodiscard]] std::string_view to_string(ReplayMerge::State state);
 
 }  // namespace fulmar

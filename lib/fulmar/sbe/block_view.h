@@ -81,14 +81,16 @@ class BlockView {
         return Bytes(reinterpret_cast<Pointer>(at + sizeof(Length)), length);
     }
 
+    /// The version of the schema with which the sender wrote the message.
     [[nodiscard]] std::uint16_t acting_version() const { return acting_.version; }
+    /// The length that the sender gave the fixed block, in bytes.
     [[nodiscard]] std::uint32_t acting_block_length() const { return acting_.block_length; }
     /// The fixed block as its sender laid it out, fields of newer versions included.
     [[nodiscard]] std::span<const std::byte> block() const { return {block_, acting_.block_length}; }
     /// Block and parts together, bytes.
     [[nodiscard]] std::size_t length() const { return parts_.at[kParts]; }
 
-  protected:
+  protected:  // Internal: for the derived classes.
     template <class, class>
     friend class GroupView;
 
@@ -118,22 +120,28 @@ class BlockView {
 template <class G, class S>
 class GroupView {
   public:
+    /// A view of one element.
     using Element = BlockView<G, S>;
 
+    /// Steps through the elements.
     class Iterator {
       public:
-        using value_type = Element;
-        using difference_type = std::ptrdiff_t;
+        using value_type = Element;              ///< an element's view
+        using difference_type = std::ptrdiff_t;  ///< as iterators require
 
         Iterator() = default;
+        /// The current element.
         const Element& operator*() const { return element_; }
+        /// Accesses the current element.
         const Element* operator->() const { return &element_; }
+        /// Advances to the next element.
         Iterator& operator++() {
             element_.block_ += element_.length();
             --left_;
             settle();
             return *this;
         }
+        /// Advances, and returns the earlier place.
         Iterator operator++(int) {
             Iterator before = *this;
             ++*this;
@@ -158,9 +166,13 @@ class GroupView {
 
     GroupView() = default;
 
+    /// The number of elements.
     [[nodiscard]] std::size_t size() const { return count_; }
+    /// Whether there is no element.
     [[nodiscard]] bool empty() const { return count_ == 0; }
+    /// The first element.
     [[nodiscard]] Iterator begin() const { return Iterator(Element(first_, acting_), count_); }
+    /// The place after the last element.
     [[nodiscard]] Iterator end() const { return Iterator(); }
 
     /// The element at `index` < size(), not checked; only for groups whose elements hold neither groups nor

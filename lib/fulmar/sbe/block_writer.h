@@ -68,8 +68,10 @@ class CompositeWriter {
     static constexpr bool kBigEndian = P::Schema::kBigEndian;
 
   public:
+    /// Internal: for Fulmar's own libraries; programs should not use it.
     CompositeWriter(std::byte* at, P& progress) : at_(at), progress_(&progress) {}
 
+    /// Sets a member, as BlockWriter::set() sets a field.
     template <Name kName>
     const CompositeWriter& set(
         const detail::ArgumentOf<detail::MemberNamed<C, kName>, kBigEndian>& value) const {
@@ -80,6 +82,7 @@ class CompositeWriter {
         }
         return *this;
     }
+    /// Returns a writer of a nested composite.
     template <Name kName>
     [[nodiscard]] auto composite() const {
         using F = detail::MemberNamed<C, kName>;
@@ -128,7 +131,7 @@ class BlockWriter {
         return self();
     }
 
-    /// A composite's members are set through this.
+    /// Returns a writer of a composite's members.
     template <Name kName>
     [[nodiscard]] auto composite() {
         using F = detail::FieldNamed<Body, kName>;
@@ -156,6 +159,7 @@ class BlockWriter {
     Self& data(std::string_view text) {
         return put_data<kName>(text.data(), text.size());
     }
+    /// Like the overload above, for bytes.
     template <Name kName>
     Self& data(std::span<const std::byte> bytes) {
         return put_data<kName>(bytes.data(), bytes.size());
@@ -182,6 +186,7 @@ class BlockWriter {
 template <class G, class P, std::size_t kLevel>
 class ElementWriter : public BlockWriter<ElementWriter<G, P, kLevel>, G, P, kLevel> {
   public:
+    /// Internal: for Fulmar's own libraries; programs should not use it.
     ElementWriter(P& progress, std::byte* block, std::uint32_t serial)
         : progress_(&progress), block_(block), serial_(serial) {}
 
@@ -207,8 +212,10 @@ class ElementWriter : public BlockWriter<ElementWriter<G, P, kLevel>, G, P, kLev
 template <class G, class P, std::size_t kLevel>
 class GroupWriter {
   public:
+    /// A writer of one element.
     using Element = ElementWriter<G, P, kLevel + 1>;
 
+    /// Internal: for Fulmar's own libraries; programs should not use it.
     GroupWriter(P& progress, std::byte* head, std::uint32_t owner)
         : progress_(&progress), head_(head), part_(progress.next[kLevel]), owner_(owner) {}
 
@@ -244,6 +251,7 @@ class GroupWriter {
         return Element(p, block, p.open[kLevel + 1]);
     }
 
+    /// The number of elements so far.
     [[nodiscard]] std::uint64_t size() const { return count_; }
 
   private:

@@ -1,5 +1,5 @@
-/// Reading messages where they lie. `Decoder<M>::decode` checks a message whole, once; after that every
-/// access is a load at a compile-time offset, in any order, without further checks and without allocation.
+/// Reads messages in place. Decoder::decode() checks a whole message once. After that, every access is a load
+/// at a compile-time offset, in any order, without further checks and without allocation.
 ///
 ///     const auto order = sbe::Decoder<NewOrder>::decode(bytes);
 ///     if (!order) { return reject(order.error()); }
@@ -23,10 +23,10 @@ namespace fulmar::sbe {
 
 /// The four numbers before every message.
 struct Header {
-    std::uint32_t block_length = 0;
-    std::uint16_t template_id = 0;
-    std::uint16_t schema_id = 0;
-    std::uint16_t version = 0;
+    std::uint32_t block_length = 0;  ///< of the fixed block, in bytes
+    std::uint16_t template_id = 0;   ///< identifies the message's type
+    std::uint16_t schema_id = 0;     ///< identifies the schema
+    std::uint16_t version = 0;       ///< of the sender's schema
 };
 /// The header of a message of schema S, whichever message it is.
 /// errors: kHeaderPastEnd; kWrongSchema where the id is another's.
@@ -51,14 +51,14 @@ template <class S>
     return header;
 }
 
-/// A message of type M. See the head of this file.
+/// Reads a message of type M, as fulmar/sbe/decoder.h describes.
 template <class M>
 class Decoder : public BlockView<M, typename M::Schema> {
     using S = typename M::Schema;
     using View = BlockView<M, S>;
 
   public:
-    using Message = M;
+    using Message = M;  ///< the message's description
 
     Decoder() = default;
 
@@ -79,7 +79,7 @@ class Decoder : public BlockView<M, typename M::Schema> {
         return explain(bytes);
     }
 
-    /// The same for a message without its header, whose block length and version are known from elsewhere.
+    /// Like decode(), for a message without its header. The caller knows its block length and version.
     [[nodiscard]] static Result<Decoder> wrap(
         std::span<const std::byte> bytes, std::uint32_t acting_block_length, std::uint16_t acting_version) {
         static_assert(detail::valid_message<M>());
@@ -98,7 +98,7 @@ class Decoder : public BlockView<M, typename M::Schema> {
         return trusted(bytes + header_length<M>, header.template get<"blockLength">(),
             static_cast<std::uint16_t>(header.template get<"version">()));
     }
-    /// The same without its header.
+    /// Like the overload above, for a message without its header.
     [[nodiscard]] static Decoder trusted(
         const std::byte* block, std::uint32_t acting_block_length, std::uint16_t acting_version) {
         static_assert(detail::valid_message<M>());

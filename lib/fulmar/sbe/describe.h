@@ -317,7 +317,7 @@ class Describer {
 
 }  // namespace detail
 
-/// The schema that these messages, all of one, make up.
+/// Returns the schema of these messages, which must all belong to the same one.
 template <class First, class... Rest>
 [[nodiscard]] ir::Schema describe() {
     static_assert(
@@ -346,7 +346,7 @@ struct WriteSchemaOf<Messages<Ms...>> {
 };
 }  // namespace detail
 
-/// The same of a list: `write_schema_of<archive::Messages>()`.
+/// Like write_schema(), for a Messages list, as in `write_schema_of<archive::Messages>()`.
 template <class L>
 [[nodiscard]] fulmar::Result<std::string> write_schema_of() {
     return detail::WriteSchemaOf<L>::write();

@@ -3,9 +3,10 @@
 ///
 ///     struct Orders : sbe::Schema<"example.orders", 91, 2> {};
 ///     enum class Side : char { kBuy = '1', kSell = '2' };
-///     struct SideType : sbe::Enum<"Side", Side, sbe::Value<"Buy", Side::kBuy>, sbe::Value<"Sell",
-///     Side::kSell>> {}; struct Decimal : sbe::Composite<"Decimal", sbe::Member<"mantissa", std::int64_t>,
-///                                     sbe::ConstantMember<"exponent", std::int8_t, -3>> {};
+///     struct SideType : sbe::Enum<"Side", Side,
+///         sbe::Value<"Buy", Side::kBuy>, sbe::Value<"Sell", Side::kSell>> {};
+///     struct Decimal : sbe::Composite<"Decimal",
+///         sbe::Member<"mantissa", std::int64_t>, sbe::ConstantMember<"exponent", std::int8_t, -3>> {};
 ///     struct NewOrder : sbe::Message<Orders, "NewOrder", 1,
 ///         sbe::Field<"clOrdId", 1, std::uint64_t>,
 ///         sbe::Field<"side", 2, SideType>,
@@ -29,7 +30,7 @@
 
 namespace fulmar::sbe {
 
-/// What the options of one schema, type, field, group, data or message said.
+/// Internal: what the options of one schema, type, field, group, data or message have said.
 struct Options {
     bool optional = false;
     bool big_endian = false;
@@ -54,75 +55,101 @@ struct Options {
     }
 };
 
-/// What stands in the list of a message, group, composite, enumeration or set.
+/// Internal: what stands in the list of a message, group, composite, enumeration or set.
 enum class Role : std::uint8_t { kOption, kValue, kField, kGroup, kData };
 
+/// The base of all options. A description may list options among its members.
 struct OptionBase {
+    /// Internal: for the codecs.
     static constexpr Role kRole = Role::kOption;
 };
 
 /// The field may be absent: reading it gives a std::optional, and absence is its type's null value.
 struct Optional : OptionBase {
+    /// Internal: for the codecs.
     static constexpr void apply(Options& options) { options.optional = true; }
 };
-/// Came with this version of the schema: absent from messages of an older one.
+/// The member was added in this version of the schema, so messages of older versions lack it.
 template <std::uint16_t kVersion>
 struct Since : OptionBase {
+    /// Internal: for the codecs.
     static constexpr void apply(Options& options) { options.since = kVersion; }
 };
+/// The member should not be used from this version of the schema on.
 template <std::uint16_t kVersion>
 struct Deprecated : OptionBase {
+    /// Internal: for the codecs.
     static constexpr void apply(Options& options) { options.deprecated = kVersion; }
 };
 /// Offset in bytes from the start of the block or composite; leaves a gap before the field.
 template <std::int32_t kOffset>
 struct At : OptionBase {
+    /// Internal: for the codecs.
     static constexpr void apply(Options& options) { options.offset = kOffset; }
 };
 /// Length of the fixed block in bytes where it is more than the fields need.
 template <std::int32_t kBytes>
 struct BlockLength : OptionBase {
+    /// Internal: for the codecs.
     static constexpr void apply(Options& options) { options.block_length = kBytes; }
 };
 /// The value that means "absent", where it is not SBE's own for the primitive type.
 template <Literal kValue>
 struct Null : OptionBase {
+    /// Internal: for the codecs.
     static constexpr void apply(Options& options) { options.null = kValue; }
 };
+/// The type's lowest valid value.
 template <Literal kValue>
 struct MinValue : OptionBase {
+    /// Internal: for the codecs.
     static constexpr void apply(Options& options) { options.min = kValue; }
 };
+/// The type's highest valid value.
 template <Literal kValue>
 struct MaxValue : OptionBase {
+    /// Internal: for the codecs.
     static constexpr void apply(Options& options) { options.max = kValue; }
 };
+/// The encoding of a text, such as `UTF-8`.
 template <Name kText>
 struct CharacterEncoding : OptionBase {
+    /// Internal: for the codecs.
     static constexpr void apply(Options& options) { options.character_encoding = kText.view(); }
 };
+/// The FIX type of a value, for the schema's XML.
 template <Name kText>
 struct SemanticType : OptionBase {
+    /// Internal: for the codecs.
     static constexpr void apply(Options& options) { options.semantic_type = kText.view(); }
 };
+/// The schema's version as text, for its XML.
 template <Name kText>
 struct SemanticVersion : OptionBase {
+    /// Internal: for the codecs.
     static constexpr void apply(Options& options) { options.semantic_version = kText.view(); }
 };
+/// A text for readers of the schema's XML.
 template <Name kText>
 struct Description : OptionBase {
+    /// Internal: for the codecs.
     static constexpr void apply(Options& options) { options.description = kText.view(); }
 };
+/// The unit of a time, for the schema's XML.
 template <Name kText>
 struct TimeUnit : OptionBase {
+    /// Internal: for the codecs.
     static constexpr void apply(Options& options) { options.time_unit = kText.view(); }
 };
+/// The start of a time's scale, for the schema's XML.
 template <Name kText>
 struct Epoch : OptionBase {
+    /// Internal: for the codecs.
     static constexpr void apply(Options& options) { options.epoch = kText.view(); }
 };
 /// Multi-byte values of the schema's messages travel most significant byte first.
 struct BigEndian : OptionBase {
+    /// Internal: for the codecs.
     static constexpr void apply(Options& options) { options.big_endian = true; }
 };
 
@@ -204,12 +231,14 @@ using Choose = typename FirstOf<Default, typename NamedBy<Option, Ts>::type...>:
 // ---- types
 // --------------------------------------------------------------------------------------------------
 
+/// Internal: for Fulmar's own libraries; programs should not use it.
 enum class TypeKind : std::uint8_t { kPrimitive, kEnum, kSet, kComposite, kVarData };
 
 /// A named simple type: an arithmetic type or an array of one, with options of its own (Null, MinValue,
 /// Optional, CharacterEncoding …).
 template <Name kTypeName, class T, class... TypeOptions>
 struct Type {
+    /// Internal: for the codecs.
     static constexpr TypeKind kTypeKind = TypeKind::kPrimitive;
     static constexpr std::string_view kName = kTypeName.view();
     static constexpr Literal kValue{};
@@ -220,6 +249,7 @@ struct Type {
 /// A named type whose value is part of the schema: fields of it take no bytes.
 template <Name kTypeName, class T, Literal kLiteral, class... TypeOptions>
 struct ConstantType {
+    /// Internal: for the codecs.
     static constexpr TypeKind kTypeKind = TypeKind::kPrimitive;
     static constexpr std::string_view kName = kTypeName.view();
     static constexpr Literal kValue = kLiteral;
@@ -230,6 +260,7 @@ struct ConstantType {
 /// An enumerator: its name in the schema and its C++ value.
 template <Name kValueName, auto kEnumerator, class... ValueOptions>
 struct Value {
+    /// Internal: for the codecs.
     static constexpr Role kRole = Role::kValue;
     static constexpr std::string_view kName = kValueName.view();
     static constexpr auto kValue = kEnumerator;
@@ -241,6 +272,7 @@ struct Value {
 template <Name kTypeName, class E, class... ValuesAndOptions>
 struct Enum {
     static_assert(std::is_enum_v<E>, "the second argument of Enum is a C++ enum");
+    /// Internal: for the codecs.
     static constexpr TypeKind kTypeKind = TypeKind::kEnum;
     static constexpr std::string_view kName = kTypeName.view();
     static constexpr Options kOptions = detail::options_of<ValuesAndOptions...>();
@@ -248,6 +280,7 @@ struct Enum {
     using CppEnum = E;
     using Values = detail::List<ValuesAndOptions...>;
 
+    /// Whether an enumerator has this value.
     [[nodiscard]] static constexpr bool contains(E value) {
         return (detail::has_value<ValuesAndOptions>(value) || ...);
     }
@@ -262,6 +295,7 @@ template <class EnumType>
 /// A choice of a set: its name and its bit, 0 the least significant.
 template <Name kChoiceName, unsigned kBitIndex, class... ChoiceOptions>
 struct Choice {
+    /// Internal: for the codecs.
     static constexpr Role kRole = Role::kValue;
     static constexpr std::string_view kName = kChoiceName.view();
     static constexpr unsigned kBit = kBitIndex;
@@ -272,6 +306,7 @@ struct Choice {
 template <Name kTypeName, class T, class... Choices>
 struct Set {
     static_assert(std::is_unsigned_v<T>, "a set lies in an unsigned integer");
+    /// Internal: for the codecs.
     static constexpr TypeKind kTypeKind = TypeKind::kSet;
     static constexpr std::string_view kName = kTypeName.view();
     static constexpr Options kOptions = detail::options_of<Choices...>();
@@ -287,6 +322,7 @@ struct Set {
 /// A composite: members side by side. Its list holds Member and ConstantMember and options.
 template <Name kTypeName, class... MembersAndOptions>
 struct Composite {
+    /// Internal: for the codecs.
     static constexpr TypeKind kTypeKind = TypeKind::kComposite;
     static constexpr std::string_view kName = kTypeName.view();
     static constexpr Options kOptions = detail::options_of<MembersAndOptions...>();
@@ -299,6 +335,7 @@ template <Name kTypeName, class L, class... TypeOptions>
 struct VarData {
     static_assert(std::is_unsigned_v<L> && sizeof(L) <= 4,
         "a length is a std::uint8_t, std::uint16_t or std::uint32_t");
+    /// Internal: for the codecs.
     static constexpr TypeKind kTypeKind = TypeKind::kVarData;
     static constexpr std::string_view kName = kTypeName.view();
     static constexpr Options kOptions = detail::options_of<TypeOptions...>();
@@ -306,10 +343,14 @@ struct VarData {
     /// The greatest length, from MaxValue. Generators refuse 32 bits without one, so they have Aeron's.
     static constexpr Literal kMax =
         kOptions.max.given() || sizeof(L) < 4 ? kOptions.max : Literal(std::uint32_t{1} << 30);
+    /// Internal: for the codecs.
     using Length = L;
 };
+/// Bytes with a length of 32 bits.
 struct VarBytes : VarData<"varDataEncoding", std::uint32_t> {};
+/// ASCII text with a length of 32 bits.
 struct VarAscii : VarData<"varAsciiEncoding", std::uint32_t, CharacterEncoding<"US-ASCII">> {};
+/// UTF-8 text with a length of 32 bits.
 struct VarUtf8 : VarData<"varUtf8Encoding", std::uint32_t, CharacterEncoding<"UTF-8">> {};
 
 // ---- members
@@ -331,7 +372,7 @@ struct FieldBase {
 /// its type.
 template <Name kFieldName, std::uint16_t kFieldId, class T, class... FieldOptions>
 struct Field : detail::FieldBase<kFieldName, T, Literal{}, FieldOptions...> {
-    static constexpr std::uint16_t kId = kFieldId;
+    static constexpr std::uint16_t kId = kFieldId;  ///< the field's id
     static_assert(
         !Field::kOptions.names_type(), "a schema says these of a type: describe one with sbe::Type");
 };
@@ -340,7 +381,7 @@ struct Field : detail::FieldBase<kFieldName, T, Literal{}, FieldOptions...> {
 /// an Enum (the schema's valueRef).
 template <Name kFieldName, std::uint16_t kFieldId, class T, Literal kLiteral, class... FieldOptions>
 struct Constant : detail::FieldBase<kFieldName, T, kLiteral, FieldOptions...> {
-    static constexpr std::uint16_t kId = kFieldId;
+    static constexpr std::uint16_t kId = kFieldId;  ///< the field's id
     static_assert(!Constant::kOptions.names_type(),
         "a schema says these of a type: describe one with sbe::ConstantType");
 };
@@ -348,6 +389,7 @@ struct Constant : detail::FieldBase<kFieldName, T, kLiteral, FieldOptions...> {
 /// A member of a composite.
 template <Name kMemberName, class T, class... MemberOptions>
 struct Member : detail::FieldBase<kMemberName, T, Literal{}, MemberOptions...> {};
+/// A member of a composite that takes no bytes, because its value is part of the schema.
 template <Name kMemberName, class T, Literal kLiteral, class... MemberOptions>
 struct ConstantMember : detail::FieldBase<kMemberName, T, kLiteral, MemberOptions...> {};
 
@@ -357,12 +399,14 @@ struct GroupSizeEncoding : Composite<"groupSizeEncoding", Member<"blockLength", 
 /// Another composite before the elements: members `blockLength` and `numInGroup`, others are left zero.
 template <class C>
 struct Dimension : OptionBase {
+    /// Internal: for the codecs.
     static constexpr void apply(Options&) {}
 };
 
 /// A repeating group: fields, then groups, then data, as in a message.
 template <Name kGroupName, std::uint16_t kGroupId, class... MembersAndOptions>
 struct Group {
+    /// Internal: for the codecs.
     static constexpr Role kRole = Role::kGroup;
     static constexpr std::string_view kName = kGroupName.view();
     static constexpr std::uint16_t kId = kGroupId;
@@ -375,6 +419,7 @@ struct Group {
 template <Name kDataName, std::uint16_t kDataId, class T = VarBytes, class... DataOptions>
 struct Data {
     static_assert(T::kTypeKind == TypeKind::kVarData, "the type of a Data is a VarData");
+    /// Internal: for the codecs.
     static constexpr Role kRole = Role::kData;
     static constexpr std::string_view kName = kDataName.view();
     static constexpr std::uint16_t kId = kDataId;
@@ -389,17 +434,20 @@ struct Data {
 struct MessageHeader
     : Composite<"messageHeader", Member<"blockLength", std::uint16_t>, Member<"templateId", std::uint16_t>,
           Member<"schemaId", std::uint16_t>, Member<"version", std::uint16_t>> {};
+/// Replaces MessageHeader by another composite with the same members.
 template <class C>
 struct HeaderType : OptionBase {
+    /// Internal: for the codecs.
     static constexpr void apply(Options&) {}
 };
 
 /// A schema: package, id, version; options BigEndian, HeaderType, SemanticVersion, Description.
 template <Name kPackageName, std::uint16_t kSchemaId, std::uint16_t kSchemaVersion, class... SchemaOptions>
 struct Schema {
-    static constexpr std::string_view kPackage = kPackageName.view();
-    static constexpr std::uint16_t kId = kSchemaId;
-    static constexpr std::uint16_t kVersion = kSchemaVersion;
+    static constexpr std::string_view kPackage = kPackageName.view();  ///< the schema's package
+    static constexpr std::uint16_t kId = kSchemaId;            ///< identifies the schema in each header
+    static constexpr std::uint16_t kVersion = kSchemaVersion;  ///< the schema's version
+    /// Internal: for the codecs.
     static constexpr Options kOptions = detail::options_of<SchemaOptions...>();
     static constexpr bool kBigEndian = kOptions.big_endian;
     using Header = detail::Choose<HeaderType, MessageHeader, SchemaOptions...>;
@@ -412,9 +460,10 @@ struct Messages {};
 /// A message: fields, then groups, then data, with options among them.
 template <class SchemaType, Name kMessageName, std::uint16_t kTemplateId, class... MembersAndOptions>
 struct Message {
-    using Schema = SchemaType;
-    static constexpr std::string_view kName = kMessageName.view();
-    static constexpr std::uint16_t kId = kTemplateId;
+    using Schema = SchemaType;                                      ///< the schema that it belongs to
+    static constexpr std::string_view kName = kMessageName.view();  ///< the message's name
+    static constexpr std::uint16_t kId = kTemplateId;               ///< the template id
+    /// Internal: for the codecs.
     static constexpr Options kOptions = detail::options_of<MembersAndOptions...>();
     using Members = detail::List<MembersAndOptions...>;
 };

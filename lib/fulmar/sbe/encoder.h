@@ -26,15 +26,16 @@
 
 namespace fulmar::sbe {
 
-/// A message of type M being written at the start of a buffer. See the head of this file.
+/// Writes a message of type M at the start of a buffer, as fulmar/sbe/encoder.h describes.
 template <class M>
 class Encoder : public BlockWriter<Encoder<M>, M, detail::Progress<M>, 0> {
     using P = detail::Progress<M>;
     using S = typename M::Schema;
 
   public:
-    using Message = M;
+    using Message = M;  ///< the message's description
 
+    /// Writes the header and an empty block.
     explicit Encoder(std::span<std::byte> buffer) { begin(buffer, header_length<M>); }
 
     /// Writes block and parts only, for containers that keep the header's values elsewhere.

@@ -1,4 +1,4 @@
-/// Why bytes are not the message they were taken for, or a message did not fit: values, without allocation.
+/// The errors of decoding and encoding. They need no allocation.
 /// threads: values, no sharing.
 #pragma once
 
@@ -10,28 +10,30 @@
 
 namespace fulmar::sbe {
 
+/// Why bytes cannot be decoded, or a message cannot be encoded.
 enum class Fault : std::uint8_t {
-    kNone,
+    kNone,  ///< no fault
     // decoding
-    kHeaderPastEnd,
-    kWrongSchema,
-    kWrongTemplate,
-    kBlockTooShort,
-    kBlockPastEnd,
-    kGroupHeaderPastEnd,
-    kGroupBlockTooShort,
-    kGroupPastEnd,
-    kGroupWithoutBytes,
-    kDataLengthPastEnd,
-    kDataPastEnd,
+    kHeaderPastEnd,       ///< the message's header reaches past the end
+    kWrongSchema,         ///< the message belongs to another schema
+    kWrongTemplate,       ///< the message has another template id
+    kBlockTooShort,       ///< the block is shorter than its version needs
+    kBlockPastEnd,        ///< the block reaches past the end
+    kGroupHeaderPastEnd,  ///< a group's header reaches past the end
+    kGroupBlockTooShort,  ///< a group's elements are shorter than their version needs
+    kGroupPastEnd,        ///< a group's elements reach past the end
+    kGroupWithoutBytes,   ///< a group counts elements that occupy no bytes
+    kDataLengthPastEnd,   ///< the length of a data reaches past the end
+    kDataPastEnd,         ///< a data reaches past the end
     // encoding
-    kBufferTooSmall,
-    kOutOfOrder,
-    kTooManyElements,
-    kDataTooLong,
-    kTextTooLong,
+    kBufferTooSmall,   ///< the message does not fit into the buffer
+    kOutOfOrder,       ///< a part was written after one that follows it
+    kTooManyElements,  ///< a group has more elements than its header can count
+    kDataTooLong,      ///< a data is longer than its length field allows
+    kTextTooLong,      ///< a text is longer than its field
 };
 
+/// Describes a fault.
 [[nodiscard]] constexpr std::string_view to_string(Fault fault) {
     switch (fault) {
         case Fault::kNone: return "no fault";
@@ -57,18 +59,19 @@ enum class Fault : std::uint8_t {
 
 /// The first fault met: what, in which member, where, and by how much.
 struct Error {
-    Fault fault = Fault::kNone;
+    Fault fault = Fault::kNone;  ///< what is wrong
     /// The member that is at fault: a field, group or data; the message itself for its header and block.
     std::string_view member{};
-    /// The innermost group that holds it, empty at the top, and which of its elements, from 0.
+    /// The innermost group that holds the member. It is empty at the top level.
     std::string_view group{};
-    std::uint64_t element = 0;
+    std::uint64_t element = 0;  ///< which element of that group, from 0
     /// Bytes from the start of the span to what is at fault.
     std::uint64_t offset = 0;
-    /// What was there and what had to be: bytes, ids or counts, as the fault says.
+    /// What was found: bytes, an id or a count, depending on the fault.
     std::uint64_t have = 0;
-    std::uint64_t need = 0;
+    std::uint64_t need = 0;  ///< what was required, in the same unit
 
+    /// Whether there is a fault.
     explicit operator bool() const { return fault != Fault::kNone; }
 };
 
@@ -79,17 +82,25 @@ class [[nodiscard]] Result {
     static_assert(std::is_trivially_copyable_v<T>);
 
   public:
+    /// Holds a value.
     constexpr Result(const T& value) : value_(value), has_value_(true) {}
+    /// Holds an error.
     constexpr Result(const Error& error) : error_(error), has_value_(false) {}
 
+    /// Whether it holds a value.
     [[nodiscard]] constexpr bool has_value() const { return has_value_; }
+    /// The same as has_value().
     constexpr explicit operator bool() const { return has_value_; }
+    /// The same as value().
     [[nodiscard]] constexpr const T& operator*() const {
         check(has_value_);
         return value_;
     }
+    /// Accesses a member of value().
     constexpr const T* operator->() const { return &**this; }
+    /// Returns the value. If there is none, it stops the process.
     [[nodiscard]] constexpr const T& value() const { return **this; }
+    /// Returns the error of a failed result.
     [[nodiscard]] constexpr const Error& error() const {
         check(!has_value_);
         return error_;

@@ -278,6 +278,7 @@ inline constexpr std::uint32_t block_length = detail::LayoutOf<Body>::kBlockLeng
 /// Offset of a field from the start of its block, bytes.
 template <class Body, Name kName>
 inline constexpr std::uint32_t offset_of = detail::info_of<Body, kName>.offset;
+/// The template id of message M.
 template <class M>
 inline constexpr std::uint16_t template_id = M::kId;
 /// Length of the header that stands before each message of M's schema, bytes.

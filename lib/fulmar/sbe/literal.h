@@ -1,5 +1,5 @@
 /// Values that stand in a message's description: names, constants, null values.
-/// shapes: structural types, so that they can be template arguments; they hold no pointer.
+/// They are structural types without pointers, so they can be template arguments.
 #pragma once
 
 #include <bit>
@@ -13,29 +13,39 @@ namespace fulmar::sbe {
 /// The name of a message, field, type or choice, as it stands in the schema: `Field<"price", 4, Decimal>`.
 template <std::size_t kSize>
 struct Name {
-    char text[kSize]{};
+    char text[kSize]{};  ///< with the terminating NUL
 
+    /// Takes a string literal.
     consteval Name(const char (&literal)[kSize]) {
         for (std::size_t i = 0; i < kSize; ++i) {
             text[i] = literal[i];
         }
     }
+    /// The name without its NUL.
     [[nodiscard]] constexpr std::string_view view() const { return {text, kSize - 1}; }
 };
 
 /// A value written into a description: an integer, a floating-point number, an enumerator or a short text.
 /// 64-bit patterns are kept whole: `bits` is the integer itself, or the bits of the double.
 struct Literal {
-    enum class Kind : std::uint8_t { kNone, kSigned, kUnsigned, kReal, kText };
-    static constexpr std::size_t kMaxText = 47;
+    /// What a literal holds.
+    enum class Kind : std::uint8_t {
+        kNone,      ///< nothing
+        kSigned,    ///< a signed integer
+        kUnsigned,  ///< an unsigned integer
+        kReal,      ///< a floating-point number
+        kText       ///< a text
+    };
+    static constexpr std::size_t kMaxText = 47;  ///< the longest text, in bytes
 
-    Kind kind = Kind::kNone;
-    std::uint8_t length = 0;
-    std::uint64_t bits = 0;
-    char text[kMaxText + 1]{};
+    Kind kind = Kind::kNone;    ///< what it holds
+    std::uint8_t length = 0;    ///< of the text
+    std::uint64_t bits = 0;     ///< of a number
+    char text[kMaxText + 1]{};  ///< of kText
 
     constexpr Literal() = default;
 
+    /// Takes a number or an enumerator.
     template <class T>
     requires(std::is_arithmetic_v<T> || std::is_enum_v<T>) consteval Literal(T value) {
         if constexpr (std::is_floating_point_v<T>) {
@@ -49,6 +59,7 @@ struct Literal {
         }
     }
 
+    /// Takes a string literal.
     template <std::size_t kSize>
     consteval Literal(const char (&literal)[kSize])
         : kind(Kind::kText), length(static_cast<std::uint8_t>(kSize - 1)) {
@@ -58,7 +69,9 @@ struct Literal {
         }
     }
 
+    /// Whether it holds a value.
     [[nodiscard]] constexpr bool given() const { return kind != Kind::kNone; }
+    /// The text.
     [[nodiscard]] constexpr std::string_view view() const { return {text, length}; }
 
     /// The value as a field's element type.

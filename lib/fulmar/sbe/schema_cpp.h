@@ -1,5 +1,5 @@
-/// A schema as the C++ description that fulmar/sbe/description.h speaks of, for whoever begins with an XML
-/// schema. threads: pure.
+/// Turns a schema into the C++ description of fulmar/sbe/description.h, for a project that begins with XML.
+/// threads: pure.
 #pragma once
 
 #include <string>

@@ -1,6 +1,7 @@
-/// Schemas as SBE's XML, both ways. What was read is taken as it stands; ResolvedSchema says whether it makes
-/// sense. threads: pure functions; the caller's include function runs on the caller's thread. source:
-/// SBE 1.0, message schema.
+/// Reads and writes schemas as SBE's XML. Reading does not check that a schema is valid, which ResolvedSchema
+/// does.
+/// threads: pure functions; the caller's include function runs on the caller's thread.
+/// source: SBE 1.0, message schema.
 #pragma once
 
 #include <cstddef>
@@ -16,9 +17,10 @@ namespace fulmar::sbe {
 /// Another document that a schema includes.
 struct IncludedXml {
     std::string name;  ///< what errors call it; passed as `from` when it includes others
-    std::string text;
+    std::string text;  ///< the document's XML
 };
 
+/// The options of read_xml().
 struct XmlOptions {
     std::string name = "schema";  ///< what errors call the text, usually its file
     /// Reads what `<xi:include href>` of the document `from` asks for. None: an include is an error.
@@ -26,7 +28,7 @@ struct XmlOptions {
     std::size_t bytes_max = 4 * 1024 * 1024;  ///< of the text with everything it includes
 };
 
-/// Adds SBE's standard header and group dimensions where the schema uses and does not declare them.
+/// Reads a schema. It adds SBE's standard header and group dimensions if the schema uses them undeclared.
 /// errors: kGeneric with file and line, the element, what is wrong with it. A DTD, hence any entity of one's
 /// own, an element or an attribute the standard does not know are errors; attributes of other namespaces are
 /// left out.

@@ -128,19 +128,23 @@ struct CppEnumOf<T> {
 template <class S>
 class Choices {
   public:
-    using Bits = typename S::Encoded;
+    using Bits = typename S::Encoded;  ///< the unsigned integer that holds the set
 
     constexpr Choices() = default;
+    /// Wraps the bits of a set.
     constexpr explicit Choices(Bits bits) : bits_(bits) {}
 
+    /// Whether a choice is present.
     template <Name kChoice>
     [[nodiscard]] constexpr bool has() const {
         return (bits_ & mask<kChoice>()) != 0;
     }
+    /// Returns a copy that has a choice.
     template <Name kChoice>
     [[nodiscard]] constexpr Choices with() const {
         return Choices(static_cast<Bits>(bits_ | mask<kChoice>()));
     }
+    /// Returns a copy that lacks a choice.
     template <Name kChoice>
     [[nodiscard]] constexpr Choices without() const {
         return Choices(static_cast<Bits>(bits_ & static_cast<Bits>(~mask<kChoice>())));
@@ -165,18 +169,23 @@ class Choices {
 template <class T, std::size_t kCount, bool kBigEndian>
 class ArrayView {
   public:
+    /// Steps through the elements.
     class Iterator {
       public:
-        using value_type = T;
-        using difference_type = std::ptrdiff_t;
+        using value_type = T;                    ///< an element's type
+        using difference_type = std::ptrdiff_t;  ///< as iterators require
 
         Iterator() = default;
+        /// Points to the element at `at`.
         explicit Iterator(const std::byte* at) : at_(at) {}
+        /// Reads the current element.
         T operator*() const { return detail::load<T, kBigEndian>(at_); }
+        /// Advances to the next element.
         Iterator& operator++() {
             at_ += sizeof(T);
             return *this;
         }
+        /// Advances, and returns the earlier place.
         Iterator operator++(int) {
             Iterator before = *this;
             ++*this;
@@ -188,15 +197,20 @@ class ArrayView {
         const std::byte* at_ = nullptr;
     };
 
+    /// Views the array at `at`.
     explicit ArrayView(const std::byte* at) : at_(at) {}
 
+    /// The number of elements.
     [[nodiscard]] static constexpr std::size_t size() { return kCount; }
-    /// `index` < size(), not checked.
+    /// Reads an element. It does not check that `index` is below size().
     [[nodiscard]] T operator[](std::size_t index) const {
         return detail::load<T, kBigEndian>(at_ + index * sizeof(T));
     }
+    /// The first element.
     [[nodiscard]] Iterator begin() const { return Iterator(at_); }
+    /// The place after the last element.
     [[nodiscard]] Iterator end() const { return Iterator(at_ + kCount * sizeof(T)); }
+    /// The array's bytes in the message.
     [[nodiscard]] std::span<const std::byte, kCount * sizeof(T)> bytes() const {
         return std::span<const std::byte, kCount * sizeof(T)>(at_, kCount * sizeof(T));
     }
@@ -336,6 +350,7 @@ template <class F, bool kBigEndian>
 template <class C, bool kBigEndian>
 class CompositeView {
   public:
+    /// Views the composite at `at`.
     explicit CompositeView(const std::byte* at) : at_(at) {}
 
     /// The member's value; of an optional member an optional, of a constant its constant.
@@ -354,6 +369,7 @@ class CompositeView {
                       detail::Encoding<typename F::Type>::kCount == 1);
         return detail::load<Raw, kBigEndian>(at_ + offset_of<C, kName>);
     }
+    /// The composite's bytes in the message.
     [[nodiscard]] std::span<const std::byte> bytes() const { return {at_, block_length<C>}; }
 
   private:

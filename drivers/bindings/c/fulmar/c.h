@@ -27,9 +27,9 @@ extern "C" {
 
 /* ---- errors */
 
-/* Later versions may add values, so treat an unknown one like FULMAR_FAILED. */
+/* What a function returns. Later versions may add values, so treat an unknown one like FULMAR_FAILED. */
 typedef enum fulmar_status {
-    FULMAR_OK = 0,
+    FULMAR_OK = 0,             /* The call has succeeded. */
     FULMAR_FAILED = 1,         /* No other status fits. */
     FULMAR_BACK_PRESSURED = 2, /* The message was not taken. Poll or wait, and try again. */
     FULMAR_NOT_CONNECTED = 3,  /* The message was not taken, because the stream has no subscriber. */
@@ -39,11 +39,12 @@ typedef enum fulmar_status {
     FULMAR_BUSY = 7,           /* Another call is using the handle. */
     FULMAR_ENDED = 8,          /* The object has ended for good, or cannot open. See `reason`. */
     FULMAR_INTERRUPTED = 9,    /* Another thread or a signal handler has ended a wait. */
-    FULMAR_NO_MEMORY = 10
+    FULMAR_NO_MEMORY = 10      /* Memory could not be allocated. */
 } fulmar_status;
 
+/* Describes a status other than FULMAR_OK. */
 typedef struct fulmar_error {
-    size_t size;
+    size_t size;             /* of this struct */
     const char* text;        /* one line: what, why, and how to fix it */
     const char* reason_name; /* such as "FENCED"; "NONE" unless the status was FULMAR_ENDED */
     uint32_t reason;         /* the number of that EndReason (fulmar/end_reason.h) */
@@ -56,12 +57,13 @@ const char* fulmar_version(void);
 
 /* ---- messages */
 
-/* Later versions may add kinds, but return them only if the program sets a new option. */
+/* What a fulmar_message is. Later versions may add kinds, but return them only if the program sets a new
+ * option. */
 typedef enum fulmar_kind {
     FULMAR_MESSAGE = 0, /* an ordinary message, which is not the outcome of a send or a request */
-    /* Each message that a gateway or a cluster session has accepted ends with exactly one of the next four
-     * kinds. */
-    FULMAR_ANSWERED = 1,  /* `data` is the answer. */
+    /* `data` is the answer. Each message that a gateway or a cluster session has accepted ends with exactly
+     * one of this kind and the next three. */
+    FULMAR_ANSWERED = 1,
     FULMAR_SEQUENCED = 2, /* The message of fulmar_gateway_send() is in the order, at `index`. */
     /* The message has no effect and never will, so it is safe to repeat. `data` says why. */
     FULMAR_REFUSED = 3,
@@ -73,16 +75,16 @@ typedef enum fulmar_kind {
      * gets this kind. */
     FULMAR_OWN = 5,
     FULMAR_NOTICE = 6, /* `data` is a line to log, about a trouble from which the object tries to recover. */
-    /* A subscription returns the next three, and notices, only if its client has the option `events`.
-     * `source` is the publisher's session id, and `index` a position in its stream.
-     * Messages are or may be missing. `data` is a line to log, `cause` is a fulmar_gap_cause, and `number`
-     * is the gap's length in bytes, or 0 if that is not known. */
+    /* Messages are or may be missing. `data` is a line to log, `cause` is a fulmar_gap_cause, and `number`
+     * is the gap's length in bytes, or 0 if that is not known.
+     * A subscription returns this kind, the next two, and notices only if its client has the option
+     * `events`. `source` is the publisher's session id, and `index` a position in its stream. */
     FULMAR_GAP = 7,
-    FULMAR_PUBLISHER_CAME = 8,
-    FULMAR_PUBLISHER_WENT = 9
+    FULMAR_PUBLISHER_CAME = 8, /* A publisher has joined the stream. */
+    FULMAR_PUBLISHER_WENT = 9  /* A publisher has left the stream. */
 } fulmar_kind;
 
-/* Later versions may add causes. */
+/* Why messages are missing. Later versions may add causes. */
 typedef enum fulmar_gap_cause {
     FULMAR_GAP_PURGED = 1,       /* Retention has deleted the messages. */
     FULMAR_GAP_NOT_RECORDED = 2, /* The archive was away, or could not record. */
@@ -94,18 +96,19 @@ typedef enum fulmar_gap_cause {
 
 /* A gateway's place in the order. It may be copied. */
 typedef struct fulmar_bookmark {
-    uint64_t opaque[5];
+    uint64_t opaque[5]; /* only for the library */
 } fulmar_bookmark;
 
+/* A message, an outcome or an event. `kind` says which. */
 typedef struct fulmar_message {
-    size_t size;
+    size_t size;         /* of this struct */
     const uint8_t* data; /* never NULL, and not null-terminated */
-    size_t length;
-    uint64_t index;    /* 1, 2, 3 ... in a sequencer's order; for a stream or a cluster, the position */
-    int64_t time_ns;   /* the order's time, since 1970; 0 if the message is not from a sequencer */
-    uint64_t cause;    /* the index of the message that this one answers, or 0 */
-    uint64_t sequence; /* the writer's sequence number for this message */
-    uint64_t number;   /* in an outcome, the `number` of its send or request; else 0 */
+    size_t length;       /* of `data`, in bytes */
+    uint64_t index;      /* 1, 2, 3 ... in a sequencer's order; for a stream or a cluster, the position */
+    int64_t time_ns;     /* the order's time, since 1970; 0 if the message is not from a sequencer */
+    uint64_t cause;      /* the index of the message that this one answers, or 0 */
+    uint64_t sequence;   /* the writer's sequence number for this message */
+    uint64_t number;     /* in an outcome, the `number` of its send or request; else 0 */
     /* For a gateway, the place after this message; otherwise NULL. Store it with the message's effects. */
     const fulmar_bookmark* bookmark;
     int32_t source; /* the writer's id; for a stream, the session id */
@@ -117,9 +120,9 @@ typedef struct fulmar_message {
 
 /* The messages that a poll returns. A batch is often empty. */
 typedef struct fulmar_batch {
-    size_t size;
-    size_t count;
-    const fulmar_message* const* messages;
+    size_t size;                           /* of this struct */
+    size_t count;                          /* of the messages */
+    const fulmar_message* const* messages; /* in the order of their arrival */
 } fulmar_batch;
 
 /* A timeout that never ends. Other negative timeouts are invalid. */
@@ -127,6 +130,7 @@ typedef struct fulmar_batch {
 
 /* ---- a client: the connection to a media driver, and the idle strategy of one polling loop */
 
+/* A handle from fulmar_client_open(). */
 typedef struct fulmar_client fulmar_client;
 
 /* Opens a client. It does not wait for the driver or the cluster, but opening an object on it does. Options:
@@ -163,10 +167,12 @@ fulmar_status fulmar_client_may_block(fulmar_client* client, int* may_block);
 
 /* ---- a gateway: it writes each message into a sequencer's order once */
 
+/* A handle from fulmar_gateway_open(). */
 typedef struct fulmar_gateway fulmar_gateway;
 
+/* The result of fulmar_gateway_get_state(). */
 typedef struct fulmar_gateway_state {
-    size_t size;
+    size_t size;            /* of this struct */
     size_t max_length;      /* of a message, in bytes */
     uint64_t open_messages; /* messages that were accepted, and have no outcome yet */
     uint64_t index;         /* Polls have returned all messages up to this index. */
@@ -177,10 +183,10 @@ typedef struct fulmar_gateway_state {
      * still has. That is the bookmark's index, unless is_history_changed says that the cluster was
      * recovered or restored since. */
     uint64_t survived;
-    fulmar_bookmark bookmark; /* the place after `index` */
-    uint16_t id;
-    uint8_t is_history_changed;
-    const char* name; /* With shares-name, this is the name that the gateway has now. */
+    fulmar_bookmark bookmark;   /* the place after `index` */
+    uint16_t id;                /* under which the gateway writes */
+    uint8_t is_history_changed; /* see `survived` */
+    const char* name;           /* With shares-name, this is the name that the gateway has now. */
 } fulmar_gateway_state;
 
 /* Opens a gateway, and waits until the cluster has accepted it. The gateway then survives changes of leader,
@@ -221,20 +227,24 @@ fulmar_status fulmar_gateway_poll(fulmar_gateway* gateway, const fulmar_batch** 
  * this function. */
 fulmar_status fulmar_gateway_get_state(fulmar_gateway* gateway, const fulmar_gateway_state** state);
 
+/* The room that fulmar_bookmark_text() needs. */
 #define FULMAR_BOOKMARK_TEXT_SIZE 96
 /* Writes a bookmark as null-terminated text, in the form that the option `bookmark` takes. */
 fulmar_status fulmar_bookmark_text(const fulmar_bookmark* bookmark, char text[FULMAR_BOOKMARK_TEXT_SIZE]);
 
 /* ---- an application: a deterministic state machine on the order. fulmar/application.h has the rules. */
 
-/* A turn or a writer is valid only during the callback that receives it, and on that thread. */
+/* A callback's means to send messages and set timers. It is valid only during that callback, and on its
+ * thread. */
 typedef struct fulmar_turn fulmar_turn;
+/* Takes a snapshot's records. It is valid only during the callback that receives it, and on its thread. */
 typedef struct fulmar_writer fulmar_writer;
 
+/* What has happened to a gateway or an application that writes into the order. */
 typedef enum fulmar_source_event {
-    FULMAR_SOURCE_OPENED = 0,
-    FULMAR_SOURCE_AGAIN = 1,
-    FULMAR_SOURCE_GONE = 2
+    FULMAR_SOURCE_OPENED = 0, /* It has opened for the first time. */
+    FULMAR_SOURCE_AGAIN = 1,  /* It has reopened. */
+    FULMAR_SOURCE_GONE = 2    /* Its connection has ended, or an operator has halted it. */
 } fulmar_source_event;
 
 /* An application's callbacks. Only on_message, take_snapshot and load_snapshot are required.
@@ -247,40 +257,49 @@ typedef enum fulmar_source_event {
  * Call fulmar_fail() first to record where that happened. A replica that has run out of memory twice in
  * one event parks before that event. An interruption does not allow an operator to skip the event. */
 typedef struct fulmar_application {
-    size_t size;
+    size_t size; /* of this struct */
+    /* Receives messages to everybody and to this application. */
     fulmar_status (*on_message)(void* self, const fulmar_message* message, fulmar_turn* turn);
     /* Writes about bytes_wanted of the state. *is_complete is 1; set it to 0 to be called again for more. */
     fulmar_status (*take_snapshot)(void* self, fulmar_writer* writer, size_t bytes_wanted, int* is_complete);
+    /* Receives a snapshot's records, one in each call. `version` is that of their writer. */
     fulmar_status (*load_snapshot)(void* self, const uint8_t* record, size_t length, uint32_t version);
     /* If this is NULL, the library hashes the records of a snapshot. That costs as much as a snapshot, and
      * cannot detect a field that the snapshot omits, so such snapshots are not checked. */
     fulmar_status (*state_hash)(void* self, uint64_t* hash);
+    /* Frees the instance. */
     void (*destroy)(void* self);
 
+    /* Called when the order's time reaches a timer's deadline. */
     fulmar_status (*on_timer)(void* self, uint64_t timer, fulmar_turn* turn);
-    /* `name` is not null-terminated. */
+    /* Called when a source opens, reopens or is gone. `name` is not null-terminated. */
     fulmar_status (*on_source)(void* self, uint16_t source, const char* name, size_t name_length,
         fulmar_source_event event, fulmar_turn* turn);
     /* The log has refused a message of this application. The data says why. */
     fulmar_status (*on_refused)(void* self, const fulmar_message* message, fulmar_turn* turn);
     /* Takes the place of on_message for a message that an operator has skipped. */
     fulmar_status (*on_skipped)(void* self, const fulmar_message* message, fulmar_turn* turn);
+    /* Called once the replica has caught up. The state must not depend on `index`. */
     fulmar_status (*on_live)(void* self, uint64_t index);
+    /* Tells a build that has an oldest_version which version to act as from now on. */
     fulmar_status (*on_version)(void* self, uint32_t version);
+    /* Like take_snapshot, but writes records that the given older version can load. */
     fulmar_status (*take_older_snapshot)(
         void* self, uint32_t version, fulmar_writer* writer, size_t bytes_wanted, int* is_complete);
+    /* Gives a hash of the whole state that is updated with each change, which makes comparisons cheap. */
     fulmar_status (*running_hash)(void* self, uint64_t* hash);
     uint64_t hash_interval;  /* 0: the default */
     uint64_t oldest_version; /* 0: the build acts only as its own version */
 } fulmar_application;
 
+/* Names an application, and creates its instances. */
 typedef struct fulmar_factory {
-    size_t size;
-    const char* name;
-    uint32_t version;
+    size_t size;      /* of this struct */
+    const char* name; /* under which the application's replicas write */
+    uint32_t version; /* of this build */
     /* Creates an instance with an empty state. The library copies *table at once. */
     fulmar_status (*create)(void* context, void** self, const fulmar_application** table);
-    void* context;
+    void* context; /* is passed to `create` */
     /* Identifies this build, as --build does. A program in an interpreter must set it, since the default
      * is derived only from machine code. */
     const char* build;
@@ -288,7 +307,7 @@ typedef struct fulmar_factory {
      * environment. check_command replaces that argv. check_environment has `NAME=value` for variables that
      * should differ. */
     const char* const* check_command;
-    const char* const* check_environment;
+    const char* const* check_environment; /* see `check_command` */
 } fulmar_factory;
 
 /* Records why a callback fails, as in `return fulmar_fail("why");`. The text's first line appears in the
@@ -299,27 +318,34 @@ fulmar_status fulmar_fail(const char* text);
 /* Sends to the writer of the event. A message that is too long is accepted here, and comes back to
  * on_refused. */
 fulmar_status fulmar_turn_reply(fulmar_turn* turn, const void* data, size_t length);
+/* Sends to one source. */
 fulmar_status fulmar_turn_send(fulmar_turn* turn, uint16_t to, const void* data, size_t length);
+/* Sends to everybody. */
 fulmar_status fulmar_turn_publish(fulmar_turn* turn, const void* data, size_t length);
 /* Calls on_timer when the order's time reaches at_ns. Scheduling a timer again moves its deadline. */
 fulmar_status fulmar_turn_schedule(fulmar_turn* turn, uint64_t timer, int64_t at_ns);
+/* Cancels a timer, if it is scheduled. */
 fulmar_status fulmar_turn_cancel(fulmar_turn* turn, uint64_t timer);
 /* Gives the event's time, the longest allowed message, and the version whose rules apply. Each pointer may
  * be NULL. */
 fulmar_status fulmar_turn_get(fulmar_turn* turn, int64_t* time_ns, size_t* max_length, uint32_t* version);
 
+/* The longest record of a snapshot, in bytes. */
 #define FULMAR_RECORD_MAX ((1 << 20) - 64)
 /* A record has 1 to FULMAR_RECORD_MAX bytes. Any other length fails the snapshot. */
 fulmar_status fulmar_writer_write(fulmar_writer* writer, const void* record, size_t length);
 
-/* These functions hash one entry as RunningHash (fulmar/running_hash.h) does. Begin with the seed, and add
- * each field. The hash of a state is the sum of its entries' hashes. A NULL `data` counts as no bytes. */
+/* The start of an entry's hash, as in RunningHash (fulmar/running_hash.h). Add each field with
+ * fulmar_hash_number() or fulmar_hash_bytes(). The hash of a state is the sum of its entries' hashes. */
 #define FULMAR_HASH_SEED UINT64_C(0x6a09e667f3bcc908)
+/* Adds a number to an entry's hash, and returns the result. */
 uint64_t fulmar_hash_number(uint64_t hash, uint64_t number);
+/* Adds bytes to an entry's hash, and returns the result. A NULL `data` counts as no bytes. */
 uint64_t fulmar_hash_bytes(uint64_t hash, const void* data, size_t length);
 
 /* ---- a replica: one running copy of an application */
 
+/* A handle from fulmar_replica_open(). */
 typedef struct fulmar_replica fulmar_replica;
 
 /* The main() of a replica; --help lists its flags. It ends after SIGINT or SIGTERM, and returns the exit
@@ -353,37 +379,39 @@ int fulmar_is_snapshot_check(void);
 
 /* ---- the bench: replicas in memory, which lag, crash and restart, and must all compute the same */
 
+/* An input of the bench. */
 typedef struct fulmar_bytes {
-    const void* data;
-    size_t length;
+    const void* data; /* the content */
+    size_t length;    /* in bytes */
 } fulmar_bytes;
 
+/* What fulmar_bench_run() tests. */
 typedef struct fulmar_bench {
-    size_t size;
-    const fulmar_factory* factory;
-    const fulmar_bytes* inputs;
-    size_t input_count;
-    uint64_t seed;
+    size_t size;                   /* of this struct */
+    const fulmar_factory* factory; /* the application */
+    const fulmar_bytes* inputs;    /* the messages that a gateway writes into the order */
+    size_t input_count;            /* of `inputs` */
+    uint64_t seed;                 /* decides when replicas lag and crash */
     /* A second build with a higher version. The run switches to it, and back unless stays_upgraded is set. */
     const fulmar_factory* upgrade;
-    uint32_t stays_upgraded;
-    uint32_t replicas; /* 0: three; at most 64 */
+    uint32_t stays_upgraded; /* see `upgrade` */
+    uint32_t replicas;       /* 0: three; at most 64 */
     /* Called for each message of the order. The `cause` of an input is 0. */
     fulmar_status (*watch)(void* context, const fulmar_message* message);
-    void* context;
+    void* context; /* is passed to `watch` */
 } fulmar_bench;
 
+/* The result of fulmar_bench_run(). */
 typedef struct fulmar_bench_outcome {
-    size_t size;
+    size_t size;            /* of this struct */
     const char* difference; /* NULL if the replicas agree; else several lines on where and how they differ */
-    /* A digest of the order, and one of all state hashes and snapshots. The same run in another process
-     * must give the same digests. */
+    /* A digest of the order. The same run in another process must give the same digests. */
     uint64_t order_digest;
-    uint64_t state_digest;
-    uint64_t outputs;
-    uint64_t crashes;
-    uint64_t snapshots;
-    uint64_t switches;
+    uint64_t state_digest; /* of all state hashes and snapshots */
+    uint64_t outputs;      /* the messages that the application wrote into the order */
+    uint64_t crashes;      /* the simulated crashes of replicas */
+    uint64_t snapshots;    /* the snapshots that replicas have taken */
+    uint64_t switches;     /* the switches between versions */
 } fulmar_bench_outcome;
 
 /* Runs the bench. After the inputs, time advances to the next four deadlines of timers. A difference or a
@@ -393,6 +421,7 @@ fulmar_status fulmar_bench_run(const fulmar_bench* bench, const fulmar_bench_out
 
 /* ---- a session with a cluster that runs a service. Poll it at least once a second. */
 
+/* A handle from fulmar_cluster_open(). */
 typedef struct fulmar_cluster fulmar_cluster;
 
 /* Opens a session, and waits until the cluster has accepted it. Options:
@@ -400,6 +429,7 @@ typedef struct fulmar_cluster fulmar_cluster;
  *   term-length  of the session's streams, such as 8m; a message is at most an eighth of it; default: 1m */
 fulmar_status fulmar_cluster_open(
     fulmar_client* client, const char* const* options, fulmar_cluster** cluster);
+/* Ends the session. */
 void fulmar_cluster_close(fulmar_cluster* cluster);
 /* Queues a command, which the service applies exactly once. Its outcome is the reply, or the session's
  * end. */
@@ -411,11 +441,15 @@ fulmar_status fulmar_cluster_poll(fulmar_cluster* cluster, const fulmar_batch** 
 
 /* ---- streams, such as the channel "aeron:udp?endpoint=localhost:20121" with the stream id 1001 */
 
+/* A handle for writing a stream or a topic. */
 typedef struct fulmar_publication fulmar_publication;
+/* A handle for reading a stream or a topic. */
 typedef struct fulmar_subscription fulmar_subscription;
 
+/* Opens a stream for writing. */
 fulmar_status fulmar_publication_open(
     fulmar_client* client, const char* channel, int32_t stream_id, fulmar_publication** publication);
+/* Closes a stream's or a topic's writer. */
 void fulmar_publication_close(fulmar_publication* publication);
 /* Offers a message. `position`, which may be NULL, gets the stream's position after the message. After
  * FULMAR_BACK_PRESSURED, fulmar_client_wait() returns when the stream has room again. */
@@ -426,8 +460,10 @@ fulmar_status fulmar_publication_offer(
 fulmar_status fulmar_publication_offer_reserved(fulmar_publication* publication, const void* data,
     size_t length, int64_t reserved_value, uint64_t* position);
 
+/* Opens a stream for reading. */
 fulmar_status fulmar_subscription_open(
     fulmar_client* client, const char* channel, int32_t stream_id, fulmar_subscription** subscription);
+/* Closes a stream's or a topic's reader. */
 void fulmar_subscription_close(fulmar_subscription* subscription);
 /* Returns whole messages, however they were fragmented. */
 fulmar_status fulmar_subscription_poll(fulmar_subscription* subscription, const fulmar_batch** batch);
@@ -441,7 +477,7 @@ fulmar_status fulmar_subscription_poll(fulmar_subscription* subscription, const 
  *                     default: beginning
  *   live              of a reader, true: join the publishers' own stream after catching up */
 
-/* An offer to this publication gives FULMAR_NOT_CONNECTED while the topic is not recorded. */
+/* Opens a topic for writing. An offer gives FULMAR_NOT_CONNECTED while the topic is not recorded. */
 fulmar_status fulmar_topic_writer_open(
     fulmar_client* client, const char* const* options, fulmar_publication** publication);
 /* Returns FULMAR_OK when all that was offered to a topic is durable, and FULMAR_BACK_PRESSURED until then.
@@ -449,6 +485,7 @@ fulmar_status fulmar_topic_writer_open(
  * gets the position up to which nothing is in doubt. */
 fulmar_status fulmar_topic_writer_flush(fulmar_publication* publication, uint64_t* position);
 
+/* Opens a topic for reading with fulmar_subscription_poll(). */
 fulmar_status fulmar_topic_reader_open(
     fulmar_client* client, const char* const* options, fulmar_subscription** subscription);
 /* Gives the place after the first `count` entries of the last batch, for the option `from`. Store it with
