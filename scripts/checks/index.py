@@ -16,8 +16,8 @@ SCHEMAS = 'lib/README.md'
 MAPPED = ('lib', 'drivers', 'apps', 'tests')
 # One row stands for such a folder and all below it.
 LISTED_WHOLE = ('apps/examples', 'apps/manual', 'drivers/bindings/c', 'drivers/bindings/java', 'drivers/bindings/python',
-                'drivers/bindings/rust', 'tests/bindings', 'tests/fuzz', 'tests/golden', 'tests/install', 'tests/interop', 'tests/model', 'tests/proof',
-                'tests/unit')
+                'drivers/bindings/rust', 'tests/bindings', 'tests/fuzz', 'tests/golden', 'tests/install', 'tests/interop',
+                'tests/model', 'tests/proof', 'tests/unit')
 CITING = ('.ci', '.github', 'pmd_glue', 'perf', 'scripts', *MAPPED)
 # Recorded files never change, and this file cites made-up decisions.
 NOT_CITING = ('tests/golden/', 'tests/fuzz/corpus/', 'scripts/checks/index.py')

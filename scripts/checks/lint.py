@@ -17,7 +17,6 @@ from __future__ import annotations
 
 import itertools
 import os
-import os
 import pathlib
 import re
 import shlex

@@ -11,7 +11,7 @@ from pages import BUILD, GUIDE, INSTALL, ROOT, STREAM_GUIDE, TRAP, PageTest, all
 
 # The pages leave the election timeout at its default, which is too short beside other tests.
 PROGRAMS = f'PATH={BUILD}/bin:$PATH\nexport FULMAR_NODE_ELECTION_TIMEOUT=1s\n'
-NOT_COMMANDS = {'c', 'cpp', 'ini', 'java', 'json', 'mermaid', 'python', 'text', 'toml'}
+NOT_COMMANDS = {'c', 'cpp', 'ini', 'java', 'json', 'mermaid', 'python', 'rust', 'text', 'toml'}
 # The README's two commands. The test `demo` runs the first as its first act, and CI runs the second.
 RUN_ELSEWHERE = {'scripts/demo stream', 'scripts/test'}
 QUICK_BUILDS = f'{INSTALL}export CXXFLAGS=-O0 FULMAR_NODE_ELECTION_TIMEOUT=1s\n'

@@ -172,8 +172,8 @@ class Projects(CargoTest):
         # They are of the newest edition that this Cargo knows, and have no build script.
         for folder in ('drivers/bindings/rust', 'apps/examples/bank-rust', 'apps/examples/stream-rust'):
             shutil.copytree(ROOT / folder, f'fulmar/{folder}', ignore=NO_BUILDS)
-        for command in (['init'], ['add', '.'], ['-c', 'user.name=test', '-c', 'user.email=test@localhost', 'commit', '-m', 'all']):
-            self.succeed('git', '-C', 'fulmar', *command)
+        for command in ('init', 'add .', '-c user.name=test -c user.email=test@localhost commit -m all'):
+            self.succeed('git', '-C', 'fulmar', *command.split())
         self.succeed('cargo', 'new', '--vcs=none', 'user')
         os.chdir('user')
         with open('Cargo.toml', 'a', encoding='utf-8') as manifest:
@@ -185,7 +185,8 @@ class Projects(CargoTest):
 
         refused = run(['cargo', 'build'], 300, env=self.env)
         self.assertIn('install the package libfulmar-dev, or add the folder with fulmar-c.pc', refused.stderr)
-        self.assertIn('install the package pkg-config', run(['cargo', 'build'], 300, env=self.env | {'PKG_CONFIG': 'none'}).stderr)
+        refused = run(['cargo', 'build'], 300, env=self.env | {'PKG_CONFIG': 'none'})
+        self.assertIn('install the package pkg-config', refused.stderr)
         self.env |= self.found
         self.assertIn('ok. 1 passed', self.succeed('cargo', 'test', '--offline', '--bin', 'user'))
         self.assertEqual(self.succeed('cargo', 'run', '--offline', '--bin', 'stream'), 'hello\n')
