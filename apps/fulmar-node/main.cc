@@ -163,7 +163,8 @@ int run(drivers::NodeOptions options, const watch::HttpOptions& http, const std:
         poll_until_signal(**node, signal_fd, idle, supervisor, reloader, why_not_ready, directory);
     supervisor.tell_ending();
     if ((*node)->error()) {
-        return report_end(*(*node)->error(), driver_dir);
+        const int code = report_end(*(*node)->error(), driver_dir);
+        return directory.is_gone() ? report(directory.error(), code) : code;
     }
     (*node)->close();
     if (is_abandoned) {

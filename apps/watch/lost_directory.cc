@@ -46,8 +46,12 @@ LostDirectory::LostDirectory(const std::string& dir, std::string program)
       inode_(inode_of_cnc(dir).value_or(0)),
       thread_(drivers::start_periodic(seconds(1), [this] { look(); })) {}
 
+bool LostDirectory::is_gone() const {
+    return driver_ && inode_of_cnc(dir_).value_or(inode_) != inode_;
+}
+
 void LostDirectory::look() {
-    if (driver_ && inode_of_cnc(dir_).value_or(inode_) != inode_ && !has_clients(*driver_, program_)) {
+    if (is_gone() && !has_clients(*driver_, program_)) {
         is_abandoned_.store(true, std::memory_order_relaxed);
     }
 }

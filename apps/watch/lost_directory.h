@@ -21,6 +21,8 @@ class LostDirectory {
     /// The directory is gone, and so are the driver's other clients, an archive's sessions and a leader's
     /// gateways. Once it is true, it stays true. It makes no system call.
     [[nodiscard]] bool is_abandoned() const { return is_abandoned_.load(std::memory_order_relaxed); }
+    /// Looks now. A daemon that has failed asks it, since it cannot make a stream without the directory.
+    [[nodiscard]] bool is_gone() const;
     /// Returns the line with which the daemon ends.
     [[nodiscard]] Error error() const;
 

@@ -130,7 +130,7 @@ TEST_CASE("cgroups: the group with the least memory counts, and only cached file
     host.write("sys/fs/cgroup/pods/member/memory.current", mib(900));
     host.write("sys/fs/cgroup/pods/member/memory.stat",
         "file " + mib(800) + "shmem " + mib(500) + "inactive_file " + mib(200) + "active_file " + mib(100));
-    CHECK(host.cgroups().memory_room().value().room >> 20 == 1000 - 600 - 32);
+    CHECK(host.cgroups().memory_room().value().room == (1000 - 600 - 32) * 1024 * 1024);
 
     host.write("sys/fs/cgroup/pods/memory.max", mib(2000));
     host.write("sys/fs/cgroup/pods/memory.current", mib(1990));
