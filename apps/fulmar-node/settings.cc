@@ -3,9 +3,7 @@
 #include <algorithm>
 #include <array>
 
-#include "agent/driver_options.h"
 #include "base/semantic_version.h"
-#include "cluster_member/membership/member_addresses.h"
 #include "config/duration.h"
 #include "config/protocol_limits.h"
 #include "config/size.h"
@@ -35,7 +33,6 @@ using sequencer::OnDivergence;
 using Shape = config::LengthShape;
 
 constexpr int kPortsBehind = 3;  // of a member's first one
-constexpr int kFeedBehind = 4;   // where it is a sequencer
 
 constexpr Time kInterval{nanoseconds(1), config::kTimeMax};
 constexpr Bytes kBuffer{config::kTermLengthMin, config::kTermLengthMax, Shape::kPowerOfTwo};
@@ -413,17 +410,6 @@ void add_container(SettingTable& table, NodeOptions& o) {
         "The service aeron waits for a client that reads at least so many bytes a second. A slower one loses its session");
 }
 
-/// A sequencer's readers are clients: they find its feed four ports after the ingress.
-void set_feeds(MemberOptions& member) {
-    for (auto* addresses : {&member.members, &member.further_own}) {
-        for (MemberAddress& address : *addresses) {
-            const std::size_t colon = address.ingress.rfind(':') + 1;
-            const std::int32_t port = config::parse_int32(address.ingress.substr(colon)).value_or(0);
-            address.feed = address.ingress.substr(0, colon) + std::to_string(port + kFeedBehind);
-        }
-    }
-}
-
 void add_driver(SettingTable& table, NodeOptions& o) {
     table
         .add_list({"port"}, o.driver.ports,
@@ -444,120 +430,6 @@ void add_driver(SettingTable& table, NodeOptions& o) {
         .defaults_to("require");
 }
 
-/// With the place that is to be mended, where the setting was given.
-Unexpected<Error> refuse(
-    const config::SettingsLoader& loader, std::string_view name, const std::string& why) {
-    const config::SettingOrigin& origin = loader.origin(name);
-    const bool is_given = origin.layer != config::SettingLayer::kDefault;
-    return fail(ErrorCode::kGeneric, (is_given ? origin.where + ": " : "") + why);
-}
-
-Status check(const config::SettingsLoader& loader, const NodeOptions& options) {
-    const MemberOptions& member = options.member;
-    if (options.dir.empty()) {
-        return refuse(loader, "members",
-            "dir is missing: set it to the directory for this member's log; fulmar-node --help lists the "
-            "keys of --config FILE.toml");
-    }
-    if (member.find(member.id) == nullptr) {
-        return refuse(loader, "id",
-            "id = " + std::to_string(member.id) + " is not in [members], which must include this member");
-    }
-    if (const Status ports = cluster::check_ports(member.members); !ports) {
-        return refuse(loader, "members", ports.error().message);
-    }
-    if (member.heartbeat_interval * 2 > member.election_timeout) {
-        return refuse(loader, "election-timeout",
-            "election-timeout is less than two heartbeat-intervals: leaders would not last");
-    }
-    if (member.segment_length < member.log_term_length) {
-        return refuse(loader, "segment-length", "segment-length is less than log-term-length");
-    }
-    for (const std::string& name : options.sequencer.applications) {
-        if (name.empty() || name != config::trimmed(name) || name.find_first_of(",;") != std::string::npos) {
-            return refuse(loader, "sequencer.applications",
-                "sequencer.applications has " + config::quoted(name) +
-                    R"(, which is not one name: write ["a", "b"], or repeat the option)");
-        }
-    }
-    if (const std::int32_t stream = member.ingress_stream_id;
-        stream != cluster::kIngressStream &&
-        (bridge::is_stream_taken(stream) || stream == options.container.archive_stream_id)) {
-        return refuse(loader, "ingress-stream",
-            "stream " + std::to_string(stream) +
-                " has another use: choose one outside 100 to 110 and 7100 to 7199, and not container.archive-stream");
-    }
-    if (!member.admins.empty() && options.credentials_file.empty()) {
-        return refuse(
-            loader, "admins", "admins needs a credentials-file: without one, clients have no names");
-    }
-    if (member.remote_commands && member.admins.empty()) {
-        return refuse(loader, "remote-commands", "remote-commands needs admins: only they may use it");
-    }
-    if (!options.sequencer.logins.empty() && options.credentials_file.empty()) {
-        return refuse(loader, "sequencer.logins",
-            "sequencer.logins needs a credentials-file: without one, clients have no names");
-    }
-    if (!member.backup_clients.empty() && options.credentials_file.empty()) {
-        return refuse(loader, "backup-clients",
-            "backup-clients needs a credentials-file: without one, clients have no names");
-    }
-    return Done{};
-}
-
-Status check_container(const config::SettingsLoader& loader, const NodeOptions& options) {
-    if (!options.has_container) {
-        return options.container.relays_logins
-                   ? refuse(loader, "authenticator",
-                         R"(authenticator = "ipc" needs services = ["aeron"]: use a credentials-file for other services)")
-                   : Status(Done{});
-    }
-    if (options.services.size() > 1 || options.services[0] != bridge::kServiceName || options.is_sequencer) {
-        return refuse(loader, "services",
-            R"(the service aeron runs alone: write services = ["aeron"], and do not enable the sequencer)");
-    }
-    if (const std::int32_t stream = options.container.archive_stream_id; bridge::is_stream_taken(stream)) {
-        return refuse(loader, "container.archive-stream",
-            "stream " + std::to_string(stream) +
-                " has another use: choose one outside 100 to 110 and 7100 to 7199");
-    }
-    return Done{};
-}
-
-/// The driver gives a silent container up, which ends the member. It must wait longer than an election does.
-void spare_container(NodeOptions& options) {
-    static constexpr std::array kKeys{"client-liveness", "client.liveness", "unblock"};
-    const Duration liveness = options.member.election_timeout * 2;
-    std::vector<std::string>& settings = options.driver.settings;
-    const bool is_given = std::ranges::any_of(settings, [](const std::string& each) {
-        return std::ranges::any_of(
-            kKeys, [&each](const char* key) { return each.find(key) != std::string::npos; });
-    });
-    if (options.has_container && !is_given && liveness > agent::DriverOptions{}.client_liveness_timeout) {
-        settings.push_back("client-liveness-timeout=" + std::to_string(liveness.ns) + "ns");
-        settings.push_back("publication-unblock-timeout=" + std::to_string(liveness.ns / 2 * 3) + "ns");
-    }
-}
-
-/// Hands a key of the member to its driver, whose settings may only repeat it.
-Status pass_to_driver(const config::SettingsLoader& loader, const std::string& name, const std::string& value,
-    std::vector<std::string>& settings) {
-    if (value.empty()) {
-        return Done{};
-    }
-    for (const std::string_view setting : settings) {
-        const std::size_t equals = setting.find('=');
-        const auto given = drivers::expand_home(config::trimmed(setting.substr(equals + 1)));
-        if (config::trimmed(setting.substr(0, equals)) == name && (!given || *given != value)) {
-            return refuse(loader, name,
-                name + " is " + config::quoted(value) + ", but driver-settings has " +
-                    config::quoted(setting) + ": remove that from driver-settings");
-        }
-    }
-    settings.push_back(name + "=" + value);
-    return Done{};
-}
-
 }  // namespace
 
 SettingTable setting_table(NodeOptions& options) {
@@ -574,55 +446,6 @@ config::SettingScope setting_scope() {
         .property_prefix = "aeron.cluster.",
         .environment_is_weakest = true,
         .environment_is_strict = false};
-}
-
-void follow_services(const config::SettingsLoader& loader, NodeOptions& options) {
-    options.has_container = std::ranges::any_of(options.services,
-        [](std::string_view each) { return each.substr(0, each.find('?')) == bridge::kServiceName; });
-    if (options.has_container && loader.origin("time-unit").layer == config::SettingLayer::kDefault) {
-        options.member.time_unit = TimeUnit::kMilliseconds;
-    }
-}
-
-std::vector<std::string> warnings(const config::SettingsLoader& loader, const NodeOptions& options) {
-    const auto is_given = [&loader](std::string_view name) {
-        return loader.origin(name).layer != config::SettingLayer::kDefault;
-    };
-    std::vector<std::string> lines = loader.warnings();
-    if (!is_given("id") && !options.dir.empty() && options.member.find(0) != nullptr) {
-        lines.emplace_back("id is missing, so this is member 0; give each member its own id");
-    }
-    if (const std::string where = loader.origin_of_table("sequencer");
-        !where.empty() && !is_given("sequencer.enabled")) {
-        lines.push_back(where +
-                        ": [sequencer] does nothing without enabled = true, so this member is no "
-                        "sequencer; add that line, or remove the table");
-    }
-    if (const std::string where = loader.origin_of_table("container");
-        !where.empty() && !options.has_container) {
-        lines.push_back(
-            where +
-            R"(: [container] does nothing without services = ["aeron"]; add that line, or remove the table)");
-    }
-    return lines;
-}
-
-Status complete(const config::SettingsLoader& loader, NodeOptions& options) {
-    if (options.is_sequencer) {
-        set_feeds(options.member);
-    }
-    FULMAR_TRY_VOID(check(loader, options));
-    FULMAR_TRY_VOID(check_container(loader, options));
-    if (!options.cpu.empty() && loader.origin("idle").layer == config::SettingLayer::kDefault) {
-        options.idle = config::IdleStrategy::kSpin;
-    }
-    std::sort(options.member.members.begin(), options.member.members.end(),
-        [](const MemberAddress& a, const MemberAddress& b) { return a.id < b.id; });
-    std::vector<std::string>& settings = options.driver.settings;
-    settings.insert(settings.begin(), loader.others().begin(), loader.others().end());
-    spare_container(options);
-    FULMAR_TRY_VOID(pass_to_driver(loader, "secure-dir", options.secure_dir, settings));
-    return pass_to_driver(loader, "secure", options.secure, settings);
 }
 
 }  // namespace fulmar::noded
