@@ -192,8 +192,7 @@ ClusterResult<bool> Handshake::send_connect(IngressMember& member) {
     std::vector<std::byte> buffer(sbe::encoded_length<cluster::SessionConnectRequest> +
                                   caller_->address().size() + own.credentials.size() + own.info.size());
     sbe::Encoder<cluster::SessionConnectRequest> request(buffer);
-    correlation_ids_.push_back(client_.next_correlation_id());
-    request.set<"correlationId">(correlation_ids_.back());
+    request.set<"correlationId">(requests_.emplace(client_.next_correlation_id(), &member).first->first);
     request.set<"responseStreamId">(options_.egress_stream_id);
     request.set<"version">(cluster::kClientProtocolVersion);
     request.data<"responseChannel">(caller_->address());
@@ -246,7 +245,7 @@ ClusterResult<bool> Handshake::await_survey(Instant now) {
     if (!survey.conflict().empty()) {
         return fail(ClusterErrorCode::kRefused, "connect: " + survey.conflict());
     }
-    correlation_ids_.clear();
+    requests_.clear();
     redirect_.reset();
     step_ = Step::kMember;
     return true;
@@ -277,11 +276,11 @@ void Handshake::on_message(std::span<const std::byte> message) {
 
 void Handshake::on_event(const sbe::Decoder<cluster::SessionEvent>& event, std::span<const std::byte> rest) {
     const std::int64_t id = event.get<"correlationId">();
-    if (std::find(correlation_ids_.begin(), correlation_ids_.end(), id) == correlation_ids_.end()) {
+    if (!requests_.contains(id)) {
         return;
     }
     const EventCode code = event.get<"code">();
-    const bool is_last = id == correlation_ids_.back();
+    const bool is_last = id == requests_.rbegin()->first;
     if (code == EventCode::kOk) {
         const ClusterLeader leader{event.get<"leaderMemberId">(), event.get<"leadershipTermId">()};
         IngressMember* opener = is_last ? asked_ : ingress_->find(leader.member_id);
@@ -300,7 +299,8 @@ void Handshake::on_event(const sbe::Decoder<cluster::SessionEvent>& event, std::
         }
         return;
     }
-    if (!is_last) {
+    // An authenticator may take longer than kAnswerWithin.
+    if (!is_last && (code != EventCode::kAuthenticationRejected || step_ > Step::kAnswer)) {
         return;
     }
     switch (code) {
@@ -350,10 +350,12 @@ void Handshake::on_redirect(const sbe::Decoder<cluster::SessionEvent>& event) {
 }
 
 void Handshake::on_challenge(const sbe::Decoder<cluster::Challenge>& challenge) {
-    if (correlation_ids_.empty() || challenge.get<"correlationId">() != correlation_ids_.back() ||
-        asked_->publication == nullptr) {
+    const auto request = requests_.find(challenge.get<"correlationId">());
+    if (request == requests_.end() || request->second->publication == nullptr ||
+        (std::next(request) != requests_.end() && step_ > Step::kAnswer)) {
         return;
     }
+    asked_ = request->second;
     if (!options_.credentials.on_challenge) {
         return give_up({ClusterErrorCode::kAuthenticationRejected,
             "connect: the cluster asks for more credentials, and there is no credentials.on_challenge"});
@@ -362,8 +364,7 @@ void Handshake::on_challenge(const sbe::Decoder<cluster::Challenge>& challenge) 
         options_.credentials.on_challenge(challenge.data<"encodedChallenge">());
     std::vector<std::byte> buffer(sbe::encoded_length<cluster::ChallengeResponse> + credentials.size());
     sbe::Encoder<cluster::ChallengeResponse> response(buffer);
-    correlation_ids_.push_back(client_.next_correlation_id());
-    response.set<"correlationId">(correlation_ids_.back());
+    response.set<"correlationId">(requests_.emplace(client_.next_correlation_id(), asked_).first->first);
     response.set<"clusterSessionId">(challenge.get<"clusterSessionId">());
     response.data<"encodedCredentials">(std::span<const std::byte>(credentials));
     const std::span<const std::byte> encoded = *response.finish();

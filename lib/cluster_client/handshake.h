@@ -6,6 +6,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -84,7 +85,7 @@ class Handshake {
     Instant ask_again_at_{};
     /// Holds all requests, since a slow member may still answer. If answers contradict, the last request
     /// counts.
-    std::vector<std::int64_t> correlation_ids_;
+    std::map<std::int64_t, IngressMember*> requests_;
     SessionOpening opened_;
     const std::shared_ptr<KnownMembers> known_ = std::make_shared<KnownMembers>();
     std::optional<Visitor> visitor_;

@@ -1,6 +1,7 @@
 /// A stand-in for IpcAuthenticator.java. The credentials say what it does:
 ///   `alice`    gets a challenge, then another for the response `more`, and is accepted for `proof`
 ///   `admin`    is accepted, after answers that are malformed or for nobody
+///   `slow`     is like `alice`, but its challenge comes when the client has asked again
 ///   `long`     is accepted with too long a principal
 ///   `silent`   gets no answer, and all others are rejected
 /// threads: its client's.
@@ -38,6 +39,8 @@ class Authenticator {
         const std::string shown(reinterpret_cast<const char*>(question.data()) + 20, question.size() - 20);
         if (shown == (is_response ? "more" : "alice")) {
             answer(id, kChallenge, is_response ? "second" : "first");
+        } else if (shown == "slow") {
+            answer(std::exchange(slow_, id), kChallenge, "late");
         } else if (is_response && shown == "proof") {
             answer(id, kAccept, "alice:trader");
         } else if (shown == "admin") {
@@ -61,6 +64,7 @@ class Authenticator {
     client::Requested<Subscription> questions_;
     client::Requested<ExclusivePublication> answers_;
     Instant alive_at_;
+    std::int64_t slow_ = 0;
 };
 
 }  // namespace fulmar::container

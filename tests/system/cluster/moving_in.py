@@ -58,8 +58,8 @@ class Import(SystemTest):
         self.assertEqual(imported.returncode, 0, imported.output())
         self.assertEqual(contents(), before)
         facts = json.loads(imported.stdout)
-        self.assertEqual({key: facts[key] for key in ('position', 'time_ns', 'time_unit', 'app_version')},
-                         {'position': self.module[3], 'time_ns': self.module[4] * 10**6, 'time_unit': 'ms', 'app_version': '0.0.1'})
+        self.assertEqual([facts[key] for key in ('position', 'time_ns', 'time_unit', 'app_version')],
+                         [self.module[3], self.module[4] * 10**6, 'ms', '0.0.1'])
         self.assertTrue(facts['timers'] and facts['messages'] and facts['sessions'], facts)
         verified = run([FULMAR, 'backup', 'verify', self.new])
         self.assertEqual(verified.returncode, 0, verified.output())
@@ -174,7 +174,7 @@ class Logins(SystemTest):
         for client in [self.log_in('admin') for _ in range(8)]:
             self.assert_rejected(client, 'has not answered in time')
         (self.cluster.folder(member) / 'authenticate').touch()
-        self.log_in('alice', 'proof').await_line('logged in')
+        self.log_in('slow', 'proof').await_line('logged in')
         self.await_principal(member, 'alice:trader')
         self.await_trouble(member, False)
         await_that(lambda: said(self.cluster.containers[member])['sessions'] == 1, 'only the last session')
