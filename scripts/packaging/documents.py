@@ -30,6 +30,9 @@ def main() -> None:
     folder = pathlib.Path(os.environ.get('MESON_INSTALL_DESTDIR_PREFIX', ''), parser.parse_args().folder)
     os.umask(0o022)
     copy_manual(folder)
+    for manifest in folder.glob('apps/examples/*/Cargo.toml'):
+        crate = os.path.relpath(folder.parent.parent / 'fulmar/rust', manifest.parent)
+        manifest.write_text(manifest.read_text().replace('../../../drivers/bindings/rust', crate))
     if shutil.which('doxygen'):
         shutil.rmtree(folder / 'api', ignore_errors=True)  # An earlier release may have had other pages.
         write_reference(folder / 'api')

@@ -86,6 +86,7 @@ def stage(build: pathlib.Path, out: pathlib.Path) -> None:
             file.write_text(text.replace('-Wl,-rpath,${libdir} ', ''))
         move(file, installed, out / package_of(file))
     move(installed / 'share/fulmar/scripts', installed, out / 'fulmar')
+    move(installed / 'share/fulmar/rust', installed, out / 'libfulmar-dev')
     shutil.rmtree(installed)
 
 
