@@ -500,7 +500,7 @@ constexpr auto kTable = std::to_array<KindRow>({
     {Kind::kCoreShared, "core_shared", kWarning, kProcess, "fulmar_troubles", "FulmarTroubleLasts",
         "[[{party}|a program]] spins on a core[[ (cpu {cpu})]] on which another thread of Fulmar polls, so each delays the other",
         "give each a `cpu` on a core of its own; `lscpu -e` shows which processors share one"},
-    {Kind::kThrottled, "throttled", kWarning, kProcess, "fulmar_throttled_percent", "FulmarTroubleLasts",
+    {Kind::kThrottled, "throttled", kWarning, kProcess, "fulmar_troubles", "FulmarTroubleLasts",
         "a CPU quota pauses all threads of [[member {at}|the driver]] in {percent} % of its periods, which delays messages",
         "remove the quota (CPUQuota=, or the container's limit), or raise it above one processor for each thread that spins"},
     {Kind::kBondLinkLost, "bond_link_lost", kWarning, kProcess, "fulmar_troubles", "FulmarTroubleLasts",
