@@ -30,8 +30,12 @@ bool has_clients(const DriverView& driver, const std::string& program) {
         sequencer::counter_type::kGatewaysOpen};
     bool has_one = false;
     driver.counters().for_each([&](const observe::CounterView& counter) {
+        const auto is_named = [&counter](const std::string& name) {
+            return counter.label.find(" name=" + name + " ") != std::string_view::npos;
+        };
+        // A member waits for an archive on its driver, so that archive must not wait for the member.
         has_one |= counter.type_id == layout::counter_type::kClientHeartbeat
-                       ? counter.label.find(" name=" + program + " ") == std::string_view::npos
+                       ? !is_named(program) && !is_named("fulmar-node")
                        : counter.value > 0 && std::ranges::count(kCountsOfClients, counter.type_id) > 0;
     });
     return has_one;

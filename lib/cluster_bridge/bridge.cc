@@ -13,6 +13,7 @@
 #include "cluster_bridge/owed_entries.h"
 #include "cluster_bridge/snapshot_archive.h"
 #include "cluster_member/client_sessions.h"
+#include "cluster_member/container_signs.h"
 #include "cluster_member/external_service.h"
 #include "cluster_member/health/health_watch.h"
 #include "cluster_member/snapshot_keeper.h"
@@ -62,7 +63,9 @@ class Bridge final : public cluster::ExternalService {
                                          health.container != cluster::ContainerState::kAbsent &&
                                          logins_.is_silent();
         health.is_snapshot_empty = is_snapshot_empty_ && !options_.accepts_empty_snapshots;
-        health.layer_state = container_.errors() > 0 ? 1 : 0;
+        health.layer_state =
+            (container_.errors() > 0 ? cluster::kContainerHasThrown : 0) |
+            (options_.relays_logins && logins_.is_absent() ? cluster::kAuthenticatorIsAbsent : 0);
     }
     [[nodiscard]] std::optional<bool> stores_snapshot() const override;
 
@@ -425,7 +428,8 @@ std::string Bridge::judge_snapshot(bool has_thrown) {
 std::optional<bool> Bridge::stores_snapshot() const {
     const bool has_thrown = container_.errors() > 0;
     const auto differs = [has_thrown](const cluster::PeerHealth& peer) {
-        return peer.standing == cluster::Standing::kVoter && (peer.layer_state != 0) != has_thrown;
+        return peer.standing == cluster::Standing::kVoter &&
+               ((peer.layer_state & cluster::kContainerHasThrown) != 0) != has_thrown;
     };
     return std::ranges::any_of(member_.health.health().peers, differs) ? std::optional(!has_thrown)
                                                                        : std::nullopt;
@@ -455,7 +459,8 @@ bool Bridge::take_snapshot(SnapshotWriter& writer, std::size_t bytes_wanted) {
 Status Bridge::load_snapshot(Bytes record) {
     bool is_valid = false;
     if (const auto head = sbe::Decoder<HeadRecord>::decode(record)) {
-        FULMAR_TRY_VOID(adopt(head->get<"timeUnit">()));
+        // A wrong setting ends the member, and says nothing against the file.
+        check(adopt(head->get<"timeUnit">()));
         is_valid = frames_.begin(head->get<"mtu">());
     } else if (const auto block = sbe::Decoder<FramesRecord>::decode(record)) {
         is_valid =
@@ -468,8 +473,8 @@ Status Bridge::load_snapshot(Bytes record) {
 
 }  // namespace
 
-std::string services_text(cluster::TimeUnit unit, const Options& options) {
-    cluster::ServiceNames services{{std::string(kServiceName)}, {"time-unit = " + name_of(unit)}};
+void install(cluster::MemberOptions& member, const Options& options) {
+    cluster::ServiceNames services{{std::string(kServiceName)}, {"time-unit = " + name_of(member.time_unit)}};
     // The container checks only the first number, so the others may change on one member at a time.
     if (const std::int32_t major = major_of(options.app_version); major != 0) {
         services.settings.push_back("container.app-version = \"" + std::to_string(major) + ".0.0\"");
@@ -477,11 +482,7 @@ std::string services_text(cluster::TimeUnit unit, const Options& options) {
     if (options.relays_logins) {
         services.settings.emplace_back(R"(authenticator = "ipc")");
     }
-    return services.text();
-}
-
-void install(cluster::MemberOptions& member, const Options& options) {
-    member.services = services_text(member.time_unit, options);
+    member.services = services.text();
     if (!options.accepts_empty_snapshots) {
         member.may_lack_state = may_lack_state;
     }

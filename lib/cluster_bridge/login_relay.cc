@@ -28,10 +28,6 @@ Result<int> LoginRelay::poll(Instant now) {
     return has_questions && has_answers ? answers_.poll() : 0;
 }
 
-bool LoginRelay::is_silent() const {
-    return now_ >= alive_until_ || now_ < unanswered_until_;
-}
-
 bool LoginRelay::ask(std::int64_t id, bool is_response, Bytes credentials) {
     if (questions_ == nullptr) {
         return false;

@@ -30,8 +30,9 @@ class LoginRelay final : public cluster::OutsideAuthenticator {
 
     /// Returns the work done.  errors: the driver refuses a stream.
     [[nodiscard]] Result<int> poll(Instant now);
+    [[nodiscard]] bool is_absent() const { return questions_ == nullptr || !questions_->is_connected(); }
     /// The program is absent or hangs, or it has lately left a login undecided and has decided none since.
-    [[nodiscard]] bool is_silent() const;
+    [[nodiscard]] bool is_silent() const { return now_ >= alive_until_ || now_ < unanswered_until_; }
 
     std::int64_t next_id() override { return client_.next_correlation_id(); }
     bool ask(std::int64_t id, bool is_response, Bytes credentials) override;

@@ -5,7 +5,6 @@
 #include <algorithm>
 #include <array>
 #include <cstdint>
-#include <string>
 #include <string_view>
 
 #include "cluster/cluster_schema.h"
@@ -46,9 +45,6 @@ inline constexpr std::array kAeronsUnits{
 [[nodiscard]] constexpr bool is_stream_taken(std::int32_t id) {
     return (id >= 100 && id <= 110) || (id >= 7100 && id < 7200);
 }
-
-/// Returns MemberOptions::services.
-[[nodiscard]] std::string services_text(cluster::TimeUnit unit, const Options& options);
 
 /// The member must have no other service.
 void install(cluster::MemberOptions& member, const Options& options);

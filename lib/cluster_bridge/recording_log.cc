@@ -68,7 +68,8 @@ Result<AeronSnapshot> find_snapshot(Bytes recording_log) {
         entries, {}, [](const LogEntry& each) { return std::tuple(each.term, each.position); });
     const auto term = std::ranges::find(entries.rbegin(), entries.rend(), kTermEntry, &LogEntry::type);
     if (term == entries.rend() || term->position < 0) {
-        return refuse_log("no shutdown has ended this member's last term, so it may lack later requests");
+        return fail(ErrorCode::kGeneric,
+            "no shutdown has ended this member's last term, so it may lack later requests: import a follower that has taken part in ClusterTool's shutdown, since a leader may exit before it notes that");
     }
     const auto module = std::ranges::find_if(entries.rbegin(), entries.rend(),
         [](const LogEntry& each) { return each.type == kSnapshotEntry && each.service == kModuleId; });

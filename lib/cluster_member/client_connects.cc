@@ -22,6 +22,8 @@ constexpr Duration kUnreachedFor = kConnectPatience * 3;
 constexpr Duration kQueuedFor = seconds(1);
 /// A client still waits when it is rejected for an outside authenticator's silence.
 constexpr Duration kOutsidePatience = seconds(3);
+/// While others wait for a place, a client has only so long to answer its challenge.
+constexpr Duration kChallengeHoldsFor = milliseconds(250);
 constexpr std::size_t kQueuedCredentialsMax = 4096;
 constexpr std::int32_t kMajorShift = 16;
 constexpr std::size_t kPrincipalMax = 4096;
@@ -148,10 +150,10 @@ void ClientConnects::authenticate(Pending& pending, Instant now) {
         "only an undecided request is authenticated");
     using Kind = archive::Authenticator::Decision::Kind;
     pending.was_challenged = pending.state == State::kChallenged;
+    pending.asked_at = now;
     if (outside_ != nullptr) {
         pending.authentication_id = pending.was_challenged ? pending.authentication_id : outside_->next_id();
         pending.state = State::kToAsk;
-        pending.asked_at = now;
         return;
     }
     if (options_.authenticator == nullptr) {
@@ -176,6 +178,7 @@ void ClientConnects::authenticate(Pending& pending, Instant now) {
 bool ClientConnects::await_outside(Pending& pending, Instant now) {
     const State before = pending.state;
     if (auto decision = before == State::kAsked ? outside_->take(pending.authentication_id) : std::nullopt) {
+        pending.asked_at = now;
         obey(pending, *std::move(decision));
     } else if (now - pending.asked_at >= kOutsidePatience) {
         outside_->on_unanswered();
@@ -320,6 +323,14 @@ int ClientConnects::poll(
     std::erase_if(pending_, [now](const auto& pending) {
         const bool was_told = pending->state == State::kAnswered && pending->egress->is_clear();
         return pending->egress->is_broken() || now > pending->deadline || was_told;
+    });
+    // An outside authenticator may challenge anybody, so strangers could hold all places.
+    std::size_t wanted = outside_ != nullptr ? queued_.size() : 0;
+    std::erase_if(pending_, [now, &wanted](const auto& pending) {
+        const bool gives_way = wanted > 0 && pending->state == State::kChallenged &&
+                               now - pending->asked_at > kChallengeHoldsFor;
+        wanted -= gives_way ? 1 : 0;
+        return gives_way;
     });
     return work;
 }

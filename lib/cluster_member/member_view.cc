@@ -17,7 +17,7 @@ namespace {
 constexpr std::array kKnownOnlyToItself{health::Kind::kRingMissing, health::Kind::kMayFoundAlone,
     health::Kind::kSequencerDisabled, health::Kind::kSnapshotFailing, health::Kind::kMemberBehind,
     health::Kind::kAwaitsTakeover, health::Kind::kWaitsForRoom, health::Kind::kNoContainer,
-    health::Kind::kContainerThrew, health::Kind::kSnapshotEmpty};
+    health::Kind::kContainerThrew, health::Kind::kSnapshotEmpty, health::Kind::kAuthenticatorSilent};
 
 /// Returns the other zone that has all silent voters, if no leader can be elected without them.
 std::string_view zone_that_holds_up(
@@ -113,6 +113,8 @@ health::Troubles Member::own_troubles() const {
         }
         if (trouble.kind == health::Kind::kNoQuorum) {
             trouble.with("zone", zone_that_holds_up(health(), node_.membership(), comparison_.settings()));
+        } else if (trouble.kind == health::Kind::kAuthenticatorSilent) {
+            trouble.when("stops", health().leads);
         } else if (trouble.kind == health::Kind::kCatchingUp) {
             mark_if_beyond_branch(trouble, health(), membership_.histories);
         }

@@ -38,6 +38,7 @@ constexpr auto kStops = std::to_array<Stop>({
     {Kind::kNoCommits},
     {Kind::kIngressLost, Stops::kIf, "leads"},
     {Kind::kAnswersLost},
+    {Kind::kAuthenticatorSilent, Stops::kIf, "stops"},
     {Kind::kPacketsTooLong, Stops::kIf, "client"},
     {Kind::kSuspended},
     {Kind::kSequencerDisabled, Stops::kUnless, "follows"},

@@ -18,7 +18,7 @@ def copy_manual(folder: pathlib.Path) -> None:
               for link in re.findall(r'\]\((\.\./[^)#]+)', page.read_text(encoding='utf-8'))}
     for source in {ROOT / 'apps/manual', ROOT / 'apps/examples', *linked}:
         for file in filter(pathlib.Path.is_file, [source, *source.rglob('*')]):
-            if '__pycache__' not in file.parts:
+            if {'__pycache__', 'target', 'Cargo.lock'}.isdisjoint(file.relative_to(ROOT).parts):
                 (folder / file.relative_to(ROOT)).parent.mkdir(parents=True, exist_ok=True)
                 shutil.copyfile(file, folder / file.relative_to(ROOT))
                 (folder / file.relative_to(ROOT)).chmod(0o755 if file.stat().st_mode & 0o100 else 0o644)

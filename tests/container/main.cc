@@ -2,6 +2,7 @@
 // tests/interop/programs/Tally.java. usage: tally container DRIVER_DIR FOLDER BALLAST
 //        tally caller DRIVER_DIR ID=HOST:PORT,...
 //        tally login DRIVER_DIR ID=HOST:PORT,... STREAM CREDENTIALS [RESPONSE...]
+//        tally flood DRIVER_DIR HOST:PORT OWN_HOST:PORT COUNT
 // The container obeys the files `major`, `hang`, `throw`, `fail-start`, `fail-snapshot`, `write-nothing` and
 // `authenticate` in its folder. It writes the files `versions`, of its terms, and `principal` there.
 #include <cstdio>
@@ -43,19 +44,22 @@ void run_container(Client& client, const std::filesystem::path& folder, std::siz
     std::ifstream(folder / "major") >> habits.major;
     StandIn container(client, habits);
     bool hangs = false;
-    Authenticator authenticator(client);
-    bool authenticates = false;
+    std::optional<Authenticator> authenticator;
     std::string principal;
     std::size_t terms = 0;
     run(
         client,
         [&] {
-            const int logins = authenticates ? authenticator.poll() : 0;
+            const int logins = authenticator && !hangs ? authenticator->poll() : 0;
             return container.has_ended() ? -1 : logins + (hangs ? 0 : container.poll());
         },
         [&] {
             hangs = exists(folder / "hang");
-            authenticates = exists(folder / "authenticate");
+            if (!exists(folder / "authenticate")) {
+                authenticator.reset();
+            } else if (!authenticator) {
+                authenticator.emplace(client);
+            }
             if (std::exchange(principal, container.principal()) != container.principal()) {
                 std::ofstream(folder / "principal") << principal;
             }
@@ -107,6 +111,30 @@ void run_login(Client& client, std::span<const std::string> words) {
         [&] { return std::string((*session)->is_open() ? "logged in" : "ended"); });
 }
 
+/// Asks for so many sessions, and answers no challenge. It repeats dropped requests, but not for so long that
+/// the first ones would time out.
+void run_flood(Client& client, const std::string& member, const std::string& own, int count) {
+    const std::string channel = "aeron:udp?term-length=64k|endpoint=" + own;
+    const auto answers = client.add_subscription(channel, 102).value();
+    const auto requests = client.add_publication("aeron:udp?term-length=1m|endpoint=" + member, 101).value();
+    std::int64_t asked = 0;
+    int challenged = 0;
+    const Instant begin = client.now();
+    const auto step = [&] {
+        const std::int64_t repeats = std::min<std::int64_t>((client.now() - begin).ns / seconds(1).ns, 3);
+        const Message request = with_text(to_member(3, asked + 1, 102, 0), channel);
+        const bool has_asked = asked < count + repeats * std::max(count - challenged, 0) &&
+                               requests->offer(with_text(with_text(request, "alice"), "")).is_ok();
+        asked += has_asked ? 1 : 0;
+        return (has_asked ? 1 : 0) + answers->poll(
+                                         [&](View answer, const Header& /*header*/) {
+                                             challenged += at<std::uint16_t>(answer, 2) == 7 ? 1 : 0;
+                                         },
+                                         16);
+    };
+    run(client, step, [&] { return fmt::format("challenged {}", std::min(challenged, count)); });
+}
+
 }  // namespace
 
 int main(int argc, char** argv) {
@@ -119,6 +147,8 @@ int main(int argc, char** argv) {
         std::fprintf(stderr, "%s\n", client.error().message.c_str());
     } else if (words.at(0) == "container") {
         run_container(**client, words.at(2), std::stoul(words.at(3)));
+    } else if (words.at(0) == "flood") {
+        run_flood(**client, words.at(2), words.at(3), std::stoi(words.at(4)));
     } else if (words.at(0) == "login") {
         run_login(**client, std::span(words).subspan(2));
     } else {

@@ -152,6 +152,15 @@ class DeletedDirectory(Daemons):
             shutil.rmtree(self.dir)
             self.assert_refused(daemon, 1, self.dir, 'RemoveIPC')
 
+    def test_a_member_and_its_attached_archive_do_not_wait_for_each_other(self):
+        member = self.start(self.commands()['FULMAR_NODE'])
+        member.await_line('leads')
+        archive = self.start([ARCHIVE, '--archive-dir', f'{self.scratch}/archive', '--attach', self.dir])
+        archive.await_line('ready')
+        shutil.rmtree(self.dir)
+        for daemon in archive, member:
+            self.assert_refused(daemon, 1, 'RemoveIPC')
+
     def test_a_driver_serves_its_clients_first_and_spares_its_successor(self):
         old = self.driver('--dir-delete-on-shutdown', 'true')
         where = ['--dir', self.dir, '--channel', 'aeron:ipc']

@@ -139,10 +139,14 @@ Result<AeronMember> read_aeron_member(const std::string& cluster_dir, const std:
     if (!found) {
         return fail(ErrorCode::kGeneric, "cannot import " + cluster_dir + ": " + found.error().message);
     }
-    FULMAR_TRY(directory, ArchiveDirectory::open(archive_dir));
+    auto directory = ArchiveDirectory::open(archive_dir, "give the member's archiveDir as --archive-dir");
+    if (!directory) {
+        return fail(ErrorCode::kGeneric, "cannot import " + archive_dir + ": " + directory.error().message +
+                                             ", or import another member's directories");
+    }
     FULMAR_TRY(storage, ArchiveStorage::open(archive_dir, true));
     AeronMember member{*found, std::make_unique<bridge::AeronState>(*found)};
-    AeronRecordings recordings(std::move(directory), std::move(storage), *member.state);
+    AeronRecordings recordings(*std::move(directory), std::move(storage), *member.state);
     const auto named = [&](const char* what, std::int64_t id, const Status& read) -> Status {
         return read ? read
                     : fail(ErrorCode::kGeneric, fmt::format("cannot import {}, recording {} of {}: {}", what,

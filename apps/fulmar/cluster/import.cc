@@ -12,6 +12,7 @@
 #include "base/semantic_version.h"
 #include "base/units.h"
 #include "base/utc_text.h"
+#include "cluster/service_names.h"
 #include "cluster/snapshot_file.h"
 #include "cluster/snapshot_taking.h"
 #include "cluster_log/log_branching.h"
@@ -36,6 +37,16 @@ struct ImportOptions {
     std::int32_t mtu = cluster::MemberOptions{}.log_mtu;
     bool json = false;
 };
+
+std::string_view unit_name(const bridge::AeronState::Facts& facts) {
+    return cluster::kTimeUnitNames.at(static_cast<std::size_t>(facts.time_unit));
+}
+
+/// The restore prints them.
+std::vector<std::string> needed_settings(const bridge::AeronState::Facts& facts) {
+    return {fmt::format(R"(time-unit = "{}")", unit_name(facts)),
+        fmt::format(R"(container.app-version = "{}")", base::semantic_version_text(facts.app_version))};
+}
 
 /// Writes a member's snapshot, and a piece of log in which a history begins.
 class ImportedBackup {
@@ -88,7 +99,8 @@ class ImportedBackup {
             .term_length = options_.term_length,
             .mtu = options_.mtu,
             .segment_length = std::max(defaults.segment_length, options_.term_length),
-            .services = bridge::services_text(facts_.time_unit, {.app_version = facts_.app_version}),
+            .services =
+                cluster::ServiceNames{{std::string(bridge::kServiceName)}, needed_settings(facts_)}.text(),
             .branches = {{plan_.history, plan_.cause, place_.position, plan_.time_ns}},
             .applications = {}};
     }
@@ -154,13 +166,26 @@ class ImportedBackup {
     cluster::BranchPlan plan_;
 };
 
+bool is_inside(const std::string& inner, const std::string& outer) {
+    std::error_code failed;
+    const std::filesystem::path path =
+        std::filesystem::relative(std::filesystem::absolute(inner, failed), outer, failed);
+    return !path.empty() && *path.begin() != "..";
+}
+
 Status write_import(const ImportOptions& options, AeronMember member) {
+    if (is_inside(options.dir, options.cluster_dir) || is_inside(options.dir, options.archive_dir)) {
+        return fail(ErrorCode::kGeneric,
+            "it is inside an old directory, which must stay as it is: give another --dir");
+    }
     std::error_code failed;
     if (std::filesystem::create_directories(options.dir, failed); failed) {
         return fail(ErrorCode::kGeneric, failed.message());
     }
-    // This also keeps the old directories unchanged.
-    if (!std::filesystem::is_empty(options.dir, failed)) {
+    const auto is_no_lock = [](const auto& entry) {
+        return entry.path().filename() != drivers::DirectoryLock::kFileName;
+    };
+    if (std::ranges::any_of(std::filesystem::directory_iterator(options.dir, failed), is_no_lock)) {
         return fail(ErrorCode::kGeneric,
             "it is not empty: give a new --dir, or remove what an interrupted import has left");
     }
@@ -185,24 +210,23 @@ Status import_member(const ImportOptions& options) {
             {ErrorCode::kGeneric,
                 "warning: onTakeSnapshot wrote nothing, so the service starts without state: if it has none, set container.empty-snapshots = true"});
     }
-    const std::string_view unit = cluster::kTimeUnitNames.at(static_cast<std::size_t>(facts.time_unit));
-    const std::string version = base::semantic_version_text(facts.app_version);
     const std::string next =
         fmt::format("fulmar backup restore {} --to end --member 0=DIR0 --member 1=DIR1 --member 2=DIR2",
             config::shell_word(options.dir));
     if (options.json) {
-        print_json({{"dir", options.dir}, {"position", position}, {"time_ns", facts.time_ns},
-            {"length", length}, {"timers", facts.timers}, {"messages", facts.messages},
-            {"sessions", facts.sessions}, {"next_session_id", facts.next_session_id}, {"time_unit", unit},
-            {"app_version", version}, {"next_step", next}});
+        print_json(
+            {{"dir", options.dir}, {"position", position}, {"time_ns", facts.time_ns}, {"length", length},
+                {"timers", facts.timers}, {"messages", facts.messages}, {"sessions", facts.sessions},
+                {"next_session_id", facts.next_session_id}, {"time_unit", unit_name(facts)},
+                {"app_version", base::semantic_version_text(facts.app_version)}, {"next_step", next}});
         return Done{};
     }
     fmt::print(
         "imported the state at position {} of {}: {}, {}, {} of the service, and {} to end\n"
-        "Check that this is the time of the last shutdown. The members need time-unit = \"{}\" and container.app-version = \"{}\". Next:\n  {}\n",
+        "Check that this is the time of the last shutdown. Next:\n  {}\n",
         position, base::utc_text(facts.time_ns), base::size_text(static_cast<std::uint64_t>(length)),
         base::count_text(facts.timers, "timer"), base::count_text(facts.messages, "pending message"),
-        base::count_text(facts.sessions, "session"), unit, version, next);
+        base::count_text(facts.sessions, "session"), next);
     return Done{};
 }
 
@@ -212,7 +236,7 @@ Run add_cluster_import(CLI::App& cluster) {
     auto options = std::make_shared<ImportOptions>();
     auto* verb = cluster.add_subcommand(
         "import", "make a backup from the directories of an Aeron Cluster that was shut down");
-    verb->add_option("--cluster-dir", options->cluster_dir, "the clusterDir of one member's consensus module")
+    verb->add_option("--cluster-dir", options->cluster_dir, "the clusterDir of a follower's consensus module")
         ->type_name("DIR")
         ->required();
     verb->add_option("--archive-dir", options->archive_dir, "the archiveDir of the same member")

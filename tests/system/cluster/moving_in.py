@@ -8,7 +8,7 @@ import struct
 import tarfile
 import time
 
-from harness import FULMAR, SystemTest, await_that, main, run
+from harness import FULMAR, SystemTest, await_that, main, run, udp_port
 from harness.cluster import NODE
 from harness.container_rig import ContainerCluster, said
 
@@ -113,6 +113,18 @@ class Import(SystemTest):
         self.service[0] = 999
         self.assert_not_imported('the catalog lacks it')
 
+    def test_the_old_directories_take_no_backup(self):
+        self.new = self.old / 'cluster/../archive/new'
+        self.assert_not_imported('inside an old directory')
+
+    def test_a_wrong_time_unit_does_not_blame_the_only_snapshot(self):
+        self.assertEqual(self.attempt('--log-term-length', '128k').returncode, 0)
+        cluster = self.enterContext(ContainerCluster(stand_in, 1, **{'segment-length': '64m', 'time-unit': 'us'}))
+        cluster.restore_from(self.new)
+        cluster.begin_start(member := cluster.members[0])
+        self.assert_refused(member.process, 1, 'need time-unit = "ms"')
+        self.assertNotIn('elsewhere', member.process.stderr)
+
     def test_an_interrupted_import_restores_nothing_and_can_be_repeated(self):
         self.assertEqual(self.attempt().returncode, 0)
         max(self.new.glob('manifest-*')).unlink()
@@ -166,11 +178,24 @@ class Logins(SystemTest):
         self.assertNotIn('ended', first.stdout)
         self.assertEqual(said(cluster.containers[leader])['sessions'], 2)
 
+    def test_a_member_without_its_authenticator_shows_and_gives_up_the_lead(self):
+        cluster = self.serving(3)
+        first = cluster.leader()
+        (cluster.folder(first) / 'authenticate').unlink()
+        self.await_trouble(cluster.leader(besides=first, seconds=30), True)
+        self.log_in('admin').await_line('logged in')
+
+    def test_unanswered_challenges_keep_nobody_out(self):
+        cluster = self.serving(1)
+        flood = stand_in('flood', cluster.driver.dir, cluster.members[0].address, f'127.0.0.1:{udp_port()}', 300)
+        self.start(flood).await_line('challenged 300')
+
     def test_silence_rejects_everybody_and_shows(self):
         member = self.serving(1).members[0]
         self.await_trouble(member, False)
         (self.cluster.folder(member) / 'authenticate').unlink()
         self.await_trouble(member, True)
+        self.assertRegex(self.cluster.fulmar(member, 'status').stdout, '^Stopped')
         for client in [self.log_in('admin') for _ in range(8)]:
             self.assert_rejected(client, 'has not answered in time')
         (self.cluster.folder(member) / 'authenticate').touch()

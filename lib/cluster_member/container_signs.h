@@ -1,0 +1,12 @@
+/// The bits of PeerHealth::layer_state in a cluster whose service runs in a container.
+/// threads: values.
+#pragma once
+
+#include <cstdint>
+
+namespace fulmar::cluster {
+
+inline constexpr std::uint8_t kContainerHasThrown = 1;
+inline constexpr std::uint8_t kAuthenticatorIsAbsent = 2;
+
+}  // namespace fulmar::cluster
