@@ -59,7 +59,10 @@ void Member::gather_health() {
     health_.set_removed(comparison_.settings().was_removed());
     MemberHealth& facts = health_.facts();
     membership_.founding.describe(facts);
-    facts.layer_state = layer_ ? layer_->state_for_peers() : facts.layer_state;
+    // A member with a container has a layer too, which only guards a stored order.
+    if (layer_ && external_ == nullptr) {
+        facts.layer_state = layer_->state_for_peers();
+    }
     facts.silent_backups = requests_.backups().silent(health_.time().at(now_), now_);
     facts.has_inherited_backup = std::ranges::any_of(state_.backups(),
         [this](const BackupClaim& each) { return each.is_inherited_by(state_.history().branches.back()); });

@@ -184,7 +184,7 @@ struct MemberHealth {
     bool is_stopped = false;  ///< This member leads, and has found a cause that stops the service.
     bool has_leaders_verdict =
         false;  ///< This member follows, and its cause is the one that its leader has told.
-    /// See Layer::state_for_peers(). With a container, it is 1 after an exception there.
+    /// See Layer::state_for_peers(). With a container, see cluster_member/container_signs.h.
     std::uint8_t layer_state = 0;
     /// How much of the committed log it lacks, or 0 if the lag is only brief.  units: bytes
     std::int64_t behind = 0;
