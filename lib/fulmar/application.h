@@ -10,6 +10,8 @@
 ///         ...
 ///     };
 ///
+/// A program's main() runs it with fulmar::follow() from fulmar/sequencer.h.
+///
 /// The replicas of an application run in several processes. They receive the same order and compute the same
 /// messages, and each message enters the order once. So an application may depend only on what its callbacks
 /// receive: not on clocks, random numbers, addresses or the iteration order of a hash table. SequencerBench
@@ -108,7 +110,7 @@ class Turn {
     ~Turn() = default;
 };
 
-/// The base class of applications. fulmar/application.h has the rules that each must follow.
+/// The base class of applications, which fulmar::follow() runs. fulmar/application.h has their rules.
 class Application {
   public:
     Application() = default;

@@ -3,6 +3,7 @@
 
 Doxygen reads copies of the headers, whose lines keep their numbers. In the copies, the first comment describes the file, and
 a tag such as `errors:` begins a paragraph. They lack private parts, and what follows a comment that begins with `Internal:`.
+Inner names in public declarations are spelled out or left out.
 """
 from __future__ import annotations
 
@@ -31,6 +32,12 @@ HIDDEN = re.compile('|'.join([
     r'^(?P<b> *)  (?:private:|protected:  // Internal:.*)\n(?:(?P=b)    .*\n|(?P=b)  private:\n|\n)*',
     r'^namespace (?P<c>detail|rule|port|connecting|\w+_client) \{\n(?s:.*?)^\}  // namespace (?P=c)\n',
     r'^ *(?:template <.*>\n *)?(?:class|struct) \w+;\n', r'^#include .*\n']), re.M)
+# What the reference shows for the inner names in public declarations.
+SHOWN_AS = {r'\bterm::Buffers\b': 'std::span<const std::span<const std::byte>>',
+            r'\bdetail::ArgumentOf<.*>(?=& value)': 'auto',
+            r'\bdetail::Progress<M>': 'unspecified',
+            r' : detail::FieldBase<.*>(?= \{)': '',
+            r'^(inline constexpr .*) = detail::.*;': r'\1;'}
 
 
 def public_headers() -> dict[str, str]:
@@ -67,6 +74,8 @@ def for_doxygen(name: str, text: str) -> str:
     def escaped(found: re.Match[str]) -> str:
         return found[0] if found[0].startswith('`') else '\\' + found[0]
     text = from_c(text) if name == C_HEADER else HIDDEN.sub(lambda found: '\n' * found[0].count('\n'), text)
+    for inner, shown in SHOWN_AS.items():
+        text = re.sub(inner, shown, text, flags=re.M)
     text = re.sub(r'///.*', translated, re.sub(r' +\(drivers/\w+\)$', '', text, flags=re.M))
     # The first comment is outside the namespace, so its links need whole names.
     head, _, rest = text.partition('#pragma once')
@@ -121,10 +130,12 @@ def faults_of_names(xml: pathlib.Path) -> Iterator[str]:
                                                   compound.findtext('compoundname', ''))
 
 
-def faults_of_links(html: pathlib.Path) -> Iterator[str]:
+def faults_of_pages(html: pathlib.Path) -> Iterator[str]:
     pages = {page.name: page.read_text(encoding='utf-8') for page in html.glob('*.html')}
     anchors = {name: {'', *re.findall(r'\b(?:id|name)="([^"]+)"', text)} for name, text in pages.items()}
     for name, text in pages.items():
+        for inner in re.findall(r'\b(?:detail|term)::\w+', text):
+            yield f'{name}: a public declaration shows {inner}; use a public name, or add it to SHOWN_AS in api_reference.py'
         for target, anchor in set(re.findall(r'\b(?:href|src)="([^"#:]*)(?:#([^"]*))?"', text)):
             if not (html / target).exists() or anchor not in anchors.get(target or name, {''}):
                 yield f'{name}: the link to {target}#{anchor} leads nowhere; correct the comment that has it'
@@ -133,7 +144,7 @@ def faults_of_links(html: pathlib.Path) -> Iterator[str]:
 def faults_of(headers: dict[str, str]) -> list[str]:
     with tempfile.TemporaryDirectory(prefix='fulmar-api-') as name:
         folder = pathlib.Path(name).resolve()
-        return sorted({*run_doxygen(folder, headers), *faults_of_names(folder / 'xml'), *faults_of_links(folder / 'html')})
+        return sorted({*run_doxygen(folder, headers), *faults_of_names(folder / 'xml'), *faults_of_pages(folder / 'html')})
 
 
 def finds_planted_faults() -> bool:

@@ -11,6 +11,9 @@ import sys
 
 from api_reference import ROOT, write_reference
 
+# Code comes first, because a C++ lambda looks like a link.
+CODE_OR_LINK = re.compile(r'(?s:```.*?```)|`[^`]*`|!?\[(?P<text>[^][]*)\]\((?P<path>[^\s#:)]+)(?:#[^\s)]*)?\)')
+
 
 def copy_manual(folder: pathlib.Path) -> None:
     """Adds what its pages link to as well. All files keep their paths in the checkout, so the links work."""
@@ -24,12 +27,21 @@ def copy_manual(folder: pathlib.Path) -> None:
                 (folder / file.relative_to(ROOT)).chmod(0o755 if file.stat().st_mode & 0o100 else 0o644)
 
 
+def remove_dead_links(page: pathlib.Path) -> None:
+    """A link to a file that only the checkout has becomes its text."""
+    def kept(found: re.Match[str]) -> str:
+        return found['text'] if found['path'] and not (page.parent / found['path']).exists() else found[0]
+    page.write_text(CODE_OR_LINK.sub(kept, page.read_text(encoding='utf-8')), encoding='utf-8')
+
+
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument('folder', help="where to put them, below Meson's prefix or the current folder")
     folder = pathlib.Path(os.environ.get('MESON_INSTALL_DESTDIR_PREFIX', ''), parser.parse_args().folder)
     os.umask(0o022)
     copy_manual(folder)
+    for page in folder.rglob('*.md'):
+        remove_dead_links(page)
     for manifest in folder.glob('apps/examples/*/Cargo.toml'):
         crate = os.path.relpath(folder.parent.parent / 'fulmar/rust', manifest.parent)
         manifest.write_text(manifest.read_text().replace('../../../drivers/bindings/rust', crate))

@@ -135,6 +135,8 @@ def assemble(build: pathlib.Path, top: pathlib.Path) -> None:
     shutil.copytree(HERE.parent / 'prometheus', top / 'prometheus')
     (top / 'share/doc/fulmar').rename(top / 'doc')
     (top / 'share/doc').rmdir()
+    for manifest in top.glob('doc/apps/examples/*/Cargo.toml'):
+        manifest.write_text(manifest.read_text().replace('../fulmar/rust', 'share/fulmar/rust'))
     (top / 'manual').symlink_to('doc/apps/manual')
     for pattern in ('*.service', '*.toml', '*.rules', '*.conf', 'postinst'):
         for file in HERE.glob(pattern):

@@ -50,6 +50,15 @@ class Unpacked(SystemTest):
         self.assertIn('add_publication', page)
         self.assertNotRegex(page, 'conductor_|arrivals')
 
+    def test_each_relative_link_in_its_documents_leads_to_a_file(self):
+        links = [(page, link) for page in self.top.glob('doc/**/*.md')
+                 for link in re.findall(r'\]\(([^\s#:)]+)[#)]', page.read_text(encoding='utf-8'))]
+        links += [(manifest, link) for manifest in self.top.glob('doc/**/Cargo.toml')
+                  for link in re.findall(r'path = "(.*?)"', manifest.read_text())]
+        self.assertIn((self.top / 'doc/README.md', 'apps/manual/README.md'), links)
+        self.assertEqual([(file, link) for file, link in links if not (file.parent / link).exists()], [])
+        self.assertIn('[](auto message, auto)', (self.top / 'manual/reference/building.md').read_text())
+
     def test_it_loads_its_own_dpdk_and_the_machines_openssl(self):
         failed = run([self.top / 'bin/fulmard', '--dir', self.dir, '--port', 'vdev:[net_pcap0],ip=10.0.0.1/24'],
                      env={'LD_DEBUG': 'libs', 'LD_DEBUG_OUTPUT': f'{self.scratch}/loaded'})
