@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 #include <memory>
 #include <nlohmann/json.hpp>
+#include <set>
 #include <vector>
 
 #include "apps/fulmar/archive_directory.h"
@@ -10,7 +11,9 @@
 #include "apps/fulmar/archive_verbs.h"
 #include "apps/fulmar/progress_line.h"
 #include "archive/segment_check.h"
+#include "archive_server/topic_notes.h"
 #include "base/units.h"
+#include "drivers/files/whole_file.h"
 
 namespace fulmar::cli {
 
@@ -27,10 +30,26 @@ struct Verdict {
     std::vector<std::string> faults;
 };
 
+/// Only our archive records a topic, so each of these had checksums.
+std::set<std::int64_t> recordings_of_topics(const std::string& dir) {
+    std::set<std::int64_t> ids;
+    const auto text = drivers::read_whole_file(dir + "/" + archive::kTopicsFileName);
+    if (const auto notes = text ? archive::Notes::parse(*text) : std::nullopt) {
+        for (const auto& [name, topic] : notes->topics) {
+            for (const auto& [number, run] : topic.runs) {
+                if (run.state != archive::RunState::kOutage) {
+                    ids.insert(run.recording_id);
+                }
+            }
+        }
+    }
+    return ids;
+}
+
 /// Holds each block against the checksum beside it. Of a recording that was not stopped only what was durable
 /// counts: behind it lies what is on its way, or what the next start of its archive cuts.
 void verify_checksums(ArchiveStorage& storage, const ArchiveDirectory& directory, const Recording& recording,
-    const archive::SegmentShape& shape, Verdict& verdict) {
+    const archive::SegmentShape& shape, bool is_of_topic, Verdict& verdict) {
     const bool stopped = recording.stop_position != kNullValue;
     std::int64_t durable = stopped ? recording.stop_position : recording.start_position;
     std::vector<archive::SegmentCheck::Fault> faults;
@@ -55,13 +74,17 @@ void verify_checksums(ArchiveStorage& storage, const ArchiveDirectory& directory
                                    .base = file.base,
                                    .from = from,
                                    .until = stopped ? until : kNullValue,
-                                   .session_id = recording.session_id});
+                                   .session_id = recording.session_id,
+                                   .covered = is_of_topic && stopped});
             storage.run(*check);
         }
         durable = std::max(durable, check->durable());
         verdict.sidecars += check->has_sidecar() ? 1 : 0;
         if (check->has_sidecar()) {  // verify() judges the frames alone
             faults.insert(faults.end(), check->faults().begin(), check->faults().end());
+        } else if (is_of_topic && check->end() > from) {
+            verdict.faults.push_back(archive::sidecar_name(recording.id, file.base) +
+                                     ": is missing, so the topic's readers get a gap");
         }
     }
     for (const auto& fault : faults) {
@@ -190,12 +213,14 @@ Result<VerifyCounts> verify_recordings(const ArchiveOptions& options, std::strin
     FULMAR_TRY(selected, directory.select(options.ids));
     FULMAR_TRY(storage, std::move(opened));
     VerifyCounts counts{.recordings = selected.size()};
+    const std::set<std::int64_t> of_topics = recordings_of_topics(options.dir);
     for (const std::size_t index : selected) {
         const Recording recording = directory.catalog().at(index);
         // The checksums come first, since their check replaces the cached pages with the disk's.
         Verdict of_checksums;
         if (const auto shape = archive::SegmentShape::of(recording)) {
-            verify_checksums(storage, directory, recording, *shape, of_checksums);
+            verify_checksums(
+                storage, directory, recording, *shape, of_topics.contains(recording.id), of_checksums);
         }
         Verdict verdict = verify(directory, recording);
         verdict.sidecars = of_checksums.sidecars;

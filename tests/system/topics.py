@@ -193,7 +193,7 @@ class Topics(ArchiveTest):
         self.assertEqual(int(lines[-1]['message']), 5000)
 
     def test_a_reader_gets_nothing_whose_checksum_is_lost(self):
-        self.archive('archive', None, '--config', self.table('[topics.t]\nchannel = "aeron:ipc?term-length=64k"\n'))
+        archive = self.archive('archive', None, '--config', self.table('[topics.t]\nchannel = "aeron:ipc?term-length=64k"\n'))
         self.write(numbers(1, 5000, 1000))
         os.remove(f'{self.scratch}/archive/0-{1 << 20}.crc')
         with open(f'{self.scratch}/archive/0-{3 << 20}.crc', 'r+b') as file:
@@ -202,6 +202,11 @@ class Topics(ArchiveTest):
         self.assertEqual([(line['position'], line['length']) for line in lines if line.get('cause') == 'DAMAGED'],
                          [(1 << 20, 1 << 20), (3 << 20, 1 << 20)])
         self.assertEqual(int(lines[-1]['message']), 5000)
+        archive.stop()
+        verified = run([FULMAR, 'archive', 'verify', '--archive-dir', f'{self.scratch}/archive'])
+        self.assertEqual(verified.returncode, 1, verified.output())
+        for name in f'0-{1 << 20}.crc', f'0-{3 << 20}.':
+            self.assertIn(name, verified.stdout)
 
     def test_retention_bounds_the_disk_and_leaves_a_gap(self):
         table = self.table('[topics.t]\nchannel = "aeron:ipc?term-length=64k"\nkeep-bytes = "1m"\n')
