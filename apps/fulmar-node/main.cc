@@ -74,9 +74,14 @@ void tell(const Role& role) {
     }
 }
 
-/// A follower serves its leader's clients, of which it does not know all.
+/// A follower serves its leader's clients, of which it does not know all, unless all other voters can.
 bool has_cluster_clients(const cluster::Member& member, const Role& role) {
-    return role.leads ? member.state().sessions().size() > 0 : role != Role();
+    const auto can_serve = [](const cluster::PeerHealth& peer) {
+        return peer.standing == cluster::Standing::kVoter && !peer.has(cluster::kSignLacksIngress);
+    };
+    const std::vector<cluster::PeerHealth>& peers = member.health().peers;
+    const bool is_spare = std::ranges::count_if(peers, can_serve) >= std::max(2, member.health().voters - 1);
+    return role.leads ? member.state().sessions().size() > 0 : role != Role() && !is_spare;
 }
 
 /// Looks for signals between rounds, more rarely while there is work. Returns whether it ends because of
@@ -108,6 +113,9 @@ bool poll_until_signal(drivers::Node& node, int signal_fd, config::IdleStrategy 
                                                                                                : "";
             if (drivers::is_signalled(signal_fd) || node.member().is_shutdown_asked()) {
                 return false;
+            }
+            if (directory.was_gone()) {
+                node.on_driver_dir_gone();
             }
             if (directory.is_abandoned() && !has_cluster_clients(node.member(), told)) {
                 return true;

@@ -55,7 +55,8 @@ bool LostDirectory::is_gone() const {
 }
 
 void LostDirectory::look() {
-    if (is_gone() && !has_clients(*driver_, program_)) {
+    was_gone_.store(is_gone(), std::memory_order_relaxed);
+    if (was_gone() && !has_clients(*driver_, program_)) {
         is_abandoned_.store(true, std::memory_order_relaxed);
     }
 }

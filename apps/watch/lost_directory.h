@@ -21,6 +21,8 @@ class LostDirectory {
     /// The directory is gone, and so are the driver's other clients, an archive's sessions and a leader's
     /// gateways. Once it is true, it stays true. It makes no system call.
     [[nodiscard]] bool is_abandoned() const { return is_abandoned_.load(std::memory_order_relaxed); }
+    /// Returns the result of the last look, without a system call.
+    [[nodiscard]] bool was_gone() const { return was_gone_.load(std::memory_order_relaxed); }
     /// Looks now. A daemon that has failed asks it, since it cannot make a stream without the directory.
     [[nodiscard]] bool is_gone() const;
     /// Returns the line with which the daemon ends.
@@ -33,7 +35,9 @@ class LostDirectory {
     const std::string program_;
     const Result<DriverView> driver_;  // Its mapping outlives the file.
     const std::uint64_t inode_;
-    std::atomic<bool> is_abandoned_ = false;  // relaxed, since it publishes no other data
+    // Both are relaxed, since they publish no other data.
+    std::atomic<bool> was_gone_ = false;
+    std::atomic<bool> is_abandoned_ = false;
     std::jthread thread_;
 };
 

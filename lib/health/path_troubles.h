@@ -9,6 +9,7 @@
 #include <optional>
 #include <utility>
 
+#include "health/space_trouble.h"
 #include "health/trouble.h"
 #include "layout/path_counters.h"
 #include "layout/placement.h"
@@ -22,6 +23,9 @@ namespace fulmar::health {
 inline constexpr std::int32_t kReloadFailedType = 7408;
 /// The type of a counter that is 1 if none of a member's ports reaches some other member.
 inline constexpr std::int32_t kNoRouterType = 7571;
+/// The type of a counter with the bytes that a member's log will need in shared memory, if there were fewer
+/// at its start.
+inline constexpr std::int32_t kRoomTooSmallType = 7578;
 
 [[nodiscard]] constexpr bool is_path_counter(std::int32_t type) {
     using namespace layout::counter_type;
@@ -29,7 +33,7 @@ inline constexpr std::int32_t kNoRouterType = 7571;
            type == kPortAddressConflict || type == kReloadFailedType || type == kPeerLacksSpace ||
            type == kNoRouterType || type == kPortArpUnanswered || type == kPlacement ||
            type == kForeignPort || type == kRawOverrunPort || type == kRawDroppedPort ||
-           type == kRawMissedPort || type == kThrottled;
+           type == kRawMissedPort || type == kThrottled || type == kRoomTooSmallType;
 }
 
 /// Returns nothing for a counter that is fine, or of another type.
@@ -62,6 +66,9 @@ inline constexpr std::int32_t kNoRouterType = 7571;
     }
     if (value > 0 && type == layout::counter_type::kPeerLacksSpace) {
         return Trouble{Kind::kPeerLacksSpace}.with("reason", label);
+    }
+    if (value > 0 && type == kRoomTooSmallType) {
+        return space_trouble(value, label, "").when("small", true);
     }
     if (value > 0 && type == kReloadFailedType) {
         return Trouble{Kind::kReloadFailed};

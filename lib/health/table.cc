@@ -215,9 +215,9 @@ constexpr auto kTable = std::to_array<KindRow>({
         "stop all members, move all empty snapshots out of each `dir`, and start them again; if a member of 0.4.0 "
         "has removed the log before them, only a backup has that state"},
     {Kind::kIngressLost, "ingress_lost", kCritical, kMember, "fulmar_troubles", "FulmarTroubleLasts",
-        "{it} has lost the link or the address at which clients reach it, so it leads only if no other "
+        "{it} has lost the link or the address at which clients reach it, or its driver-dir, so it leads only if no other "
         "member can serve them",
-        "repair the interface of its [ingress] address"},
+        "repair the interface of its [ingress] address; if its driver-dir was deleted, restart it and set RemoveIPC=no for logind"},
     {Kind::kClientsLost, "clients_lost", kWarning, kMember, "fulmar_cluster_clients_lost",
         "FulmarClusterClientsLost", "{its} last clients have timed out, and none has connected since",
         "either they died, or its ingress address cannot be reached; start them, or [[let another member "
@@ -509,6 +509,7 @@ constexpr auto kTable = std::to_array<KindRow>({
     {Kind::kNoSpace, "no_space", kCritical, kProcess, "fulmar_space_lacking_bytes", "FulmarSharedMemoryFull",
         "[[member {subject}|the driver]] has no space for a stream's buffer[[ of {size}]] in "
         "[[{directory}|its shared memory]], so streams cannot start or go on"
+        "[[{?small} once the log has filled what there is]]"
         "[[{?leads}; it leads, so open gateways still work, but new ones cannot open]]",
         "enlarge that file system (a container's --shm-size) or the memory limit, or free some space"},
     {Kind::kPeerLacksSpace, "peer_lacks_space", kWarning, kProcess, "fulmar_troubles", "FulmarTroubleLasts",

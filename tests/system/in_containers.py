@@ -179,6 +179,17 @@ class DeletedDirectory(Daemons):
         self.assertTrue(os.path.exists(f'{self.dir}/bells'))
         self.assertEqual(new.fulmar('stat').returncode, 0)
 
+    def test_a_leader_with_a_client_passes_the_lead_on_and_ends(self):
+        cluster = self.cluster(3, services=['echo'])
+        driver = self.driver('--port', 'udp')
+        old = cluster.leader()
+        before = old.status()['commit']
+        self.start([os.environ['TALLY'], 'login', driver.dir, cluster.ingress(), 101]).await_line('logged in')
+        shutil.rmtree(old.driver_dir)
+        self.assertEqual(old.process.wait(60), 1, old.output())
+        self.assertIn('RemoveIPC', old.process.stderr.splitlines()[-1])
+        self.assertGreater(cluster.leader().status()['commit'], before)
+
     def test_all_members_end(self):
         cluster = self.cluster(3)
         for member in cluster.members:

@@ -63,10 +63,11 @@ test('system archive roles', system_python, args: files('archive_roles.py'), env
 # Clocks that are set, programs that are killed, and memory that runs out.
 clock_shift = shared_module('clock_shift', 'clock_shift.cc', name_prefix: '', build_by_default: false)
 system_env.set('CLOCK_SHIFT', clock_shift.full_path())
+system_env.set('TALLY', tally_exe.full_path())
 foreach name : ['clock_steps', 'in_containers', 'metrics', 'restarts', 'small_memory']
     test('system ' + name.replace('_', ' '), system_python,
         args: files(name + '.py'), env: system_env,
-        depends: [fulmard_exe, fulmar_exe, fulmar_archive_exe, fulmar_node_exe, clock_shift],
+        depends: [fulmard_exe, fulmar_exe, fulmar_archive_exe, fulmar_node_exe, clock_shift, tally_exe],
         timeout: 300, kwargs: sharing.get(name, alone))
 endforeach
 # Members of a cluster.

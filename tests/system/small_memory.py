@@ -3,6 +3,7 @@ import os
 import socket
 import struct
 import subprocess
+import tempfile
 import threading
 
 from harness import FULMAR, IS_ROOT, SystemTest, await_that, main, run, udp_port
@@ -49,6 +50,15 @@ class SmallMemory(SystemTest):
         self.assertEqual(sum('term-buffer-length' in line for line in driver.stdout.splitlines()), 1, driver.stdout)
         self.deliver(f'aeron:udp?endpoint=127.0.0.1:{udp_port()}')
         self.deliver('aeron:ipc')
+
+    def test_a_member_whose_log_will_not_fit_says_so_from_its_start(self):
+        disk = self.enterContext(tempfile.TemporaryDirectory())
+        for term_length, verdict in ('16m', 'once the log has filled what there is'), ('1m', 'No problems'):
+            member = self.start([os.environ['FULMAR_NODE'], '--id', 0, '--dir', f'{disk}/{term_length}', '--driver-dir', self.dir,
+                                 '--members', f'0=127.0.0.1:{udp_port()}', '--log-term-length', term_length])
+            member.await_line('leads')
+            await_that(lambda: verdict in run([FULMAR, 'status', '--dir', self.dir]).stdout, verdict)
+            member.stop()
 
     def test_full_memory_refuses_a_new_raw_subscription_and_keeps_an_open_one(self):
         driver = self.driver(small=False)

@@ -33,6 +33,7 @@ def rates_of(program: pathlib.Path, messages: int, env: dict[str, str]) -> tuple
     """Returns the messages for each second of the clock, and for each second of the thread's processor time."""
     with subprocess.Popen([program], stdin=subprocess.PIPE, stdout=subprocess.PIPE, env=env, text=True) as child:
         def run(count: int) -> tuple[float, int]:
+            assert child.stdout is not None
             print(count, file=child.stdin, flush=True)
             return float(child.stdout.readline()), int(pathlib.Path(f'/proc/{child.pid}/schedstat').read_text().split()[0])
         _, begin = run(1_000_000)  # It touches the stream's memory.

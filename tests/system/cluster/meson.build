@@ -30,7 +30,6 @@ foreach name : ['clocks', 'failures']
         timeout: 300, kwargs: name == 'clocks' ? alone : side_by_side)
 endforeach
 # A service in a stand-in for Aeron's Java container.
-system_env.set('TALLY', tally_exe.full_path())
 foreach cases : ['Life', 'State', 'Outages', 'Mistakes']
     test('system cluster container ' + cases.to_lower(), system_python, args: [files('container.py'), cases], env: system_env,
         depends: [fulmard_exe, fulmar_node_exe, fulmar_exe, tally_exe], timeout: 300, kwargs: side_by_side)
