@@ -4,6 +4,7 @@
 
 #include "client/offer_again.h"
 #include "cluster_bridge/records.h"
+#include "cluster_member/options.h"
 
 namespace fulmar::bridge {
 namespace {

@@ -127,8 +127,8 @@ def package() -> int:
 
 
 def java() -> int:
-    # Those of tests/interop are programs for Aeron, and need its jars.
-    sources = [file for file in files('*.java') if not file.startswith('tests/interop/')]
+    # These two folders have code for Aeron, which needs its jars. tests/interop compiles it.
+    sources = [file for file in files('*.java') if not file.startswith(('tests/interop/', 'apps/manual/'))]
     library = [file for file in sources if file.startswith(JAVA_LIBRARY)]
     with tempfile.TemporaryDirectory() as classes, tempfile.TemporaryDirectory() as others:
         javac = ('javac', '-J-XX:TieredStopAtLevel=1', '-Xlint:all', '-Werror', '--release', '17', '-encoding', 'UTF-8')

@@ -1,6 +1,7 @@
 // fulmar cluster import: makes a backup from the directories of a member of Aeron Cluster.
 #include <filesystem>
 #include <fmt/format.h>
+#include <nlohmann/json.hpp>
 #include <random>
 
 #include "apps/fulmar/cluster/aeron_directories.h"

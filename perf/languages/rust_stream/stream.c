@@ -1,5 +1,5 @@
-/* One thread offers bursts of messages of 64 B to a stream in shared memory, reads them, and checks their numbers.
- * Each line of its input is the count of one run, for which it prints the messages a second. */
+/* One thread offers bursts of messages of 64 B to a stream in shared memory, reads them, and checks their
+ * numbers. Each line of its input is the count of one run, for which it prints the messages a second. */
 #include <fulmar/c.h>
 #include <inttypes.h>
 #include <stdio.h>
