@@ -36,7 +36,7 @@ PLANTS = {
     'a member in the middle': (r'(?=uint64_t cause;)', 'uint64_t planted;\n', False),
     'a member in the padding at the end': (r'(?=\} fulmar_error;)', 'uint8_t planted;\n', False),
     'a member of a struct without a size': (r'(?=\} fulmar_bytes;)', 'size_t planted;\n', False),
-    'two members swapped': (r'(uint64_t crashes;)(\s*)(uint64_t snapshots;)', r'\3\2\1', False),
+    'two members swapped': (r'(uint64_t crashes;)([^;]*)(uint64_t snapshots;)', r'\3\2\1', False),
     'another member, hidden by one at the end': (r'(?s)int32_t source;(.*?)(?=\} fulmar_message;)',
                                                  r'float source;\1 size_t planted;', False),
     'another value in an enum that no function names': (r'FULMAR_NOTICE = 6', 'FULMAR_NOTICE = 99', False),
