@@ -36,7 +36,7 @@ class Watching(SequencerTest):
         self.assertEqual(self.browser.events('Runtime.exceptionThrown'), [])
         asked = {event['request']['url'] for event in self.browser.events('Network.requestWillBeSent')}
         self.browser.open('about:blank')
-        self.assertEqual(asked - {'data:,'}, {self.address, f'{self.address}api/overview'})
+        self.assertEqual(asked - {'data:,', f'{self.address}api/latency'}, {self.address, f'{self.address}api/overview'})
 
     def await_text(self, selector, *words):
         try:
