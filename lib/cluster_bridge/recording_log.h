@@ -12,7 +12,7 @@ namespace fulmar::bridge {
 inline constexpr const char* kRecordingLogName = "recording.log";
 /// It ends the errors that a new shutdown cures.
 inline constexpr const char* kShutDownAgain =
-    "end the whole cluster with ClusterTool's shutdown, and import a follower's directories";
+    "end the whole cluster with ClusterTool's shutdown, and import its last leader's directories";
 
 struct AeronSnapshot {
     std::int64_t position = 0;

@@ -33,6 +33,8 @@ def shut_down_stock_cluster(bench):
         return run(['java', *ARCHIVE_FLAGS, '-cp', ARGUMENTS.java, 'io.aeron.cluster.ClusterTool',
                     f'{bench.scratch}/cluster-{member}', verb], 60)
     await_that(lambda: said(caller).get('answered', 0) > 20, 'answers', 90, caller)
+    for member in members:  # One that has not joined would miss the shutdown.
+        await_that(lambda: '"sessions":1' in member.stdout, 'all members', 90, member)
     leader = next(member for member in ENDPOINTS if tool(member, 'is-leader').returncode == 0)
     need((done := tool(leader, 'snapshot')).returncode == 0, done.output())
     running = import_member(bench, leader)
@@ -41,14 +43,14 @@ def shut_down_stock_cluster(bench):
     for member in members:
         await_that(lambda: 'terminated' in member.stderr, 'the shutdown', 60, member)
     caller.kill()
-    for member in ENDPOINTS:
-        await_that(lambda: import_member(bench, member).returncode == 0, f'the import of member {member}', 30)
+    # Aeron's followers may keep a moved timer after it has fired.
+    await_that(lambda: import_member(bench, leader).returncode == 0, 'the import', 30)
     return json.loads(members[leader].stdout.splitlines()[-1])
 
 
 def import_member(bench, member):
     return run([FULMAR, 'cluster', 'import', '--cluster-dir', f'{bench.scratch}/cluster-{member}', '--archive-dir',
-                f'{bench.scratch}/archive-{member}', '--dir', f'{bench.scratch}/imported-{member}', '--log-term-length', '128k'])
+                f'{bench.scratch}/archive-{member}', '--dir', f'{bench.scratch}/imported', '--log-term-length', '128k'])
 
 
 def write_sample(bench, state, path):
@@ -64,7 +66,7 @@ def check_import(bench, figures):
     if path := os.environ.get('WRITE_SAMPLE'):
         write_sample(bench, old, path)
     with on_our_members(java_program(bench, 'Tally'), **{'segment-length': '64m'}) as cluster:
-        cluster.restore_from(f'{bench.scratch}/imported-1')
+        cluster.restore_from(f'{bench.scratch}/imported')
         cluster.start_pairs()
         await_that(lambda: cluster.settle()['sessions'] == 0, 'the end of the old sessions')
         figures['on our members'] = new = cluster.settle()

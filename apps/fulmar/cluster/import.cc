@@ -237,7 +237,8 @@ Run add_cluster_import(CLI::App& cluster) {
     auto options = std::make_shared<ImportOptions>();
     auto* verb = cluster.add_subcommand(
         "import", "make a backup from the directories of an Aeron Cluster that was shut down");
-    verb->add_option("--cluster-dir", options->cluster_dir, "the clusterDir of a follower's consensus module")
+    verb->add_option(
+            "--cluster-dir", options->cluster_dir, "the clusterDir of the last leader's consensus module")
         ->type_name("DIR")
         ->required();
     verb->add_option("--archive-dir", options->archive_dir, "the archiveDir of the same member")
