@@ -25,6 +25,7 @@ class LogTap final : public port::Storage {
         if (request.op == Op::kCreate) {
             created_[request.token] = file;
         }
+        writes_.has_read_dropped |= writes_.drops && request.op == Op::kOpen && file.kind != Kind::kOther;
         if (writes_.drops && is_droppable(request.op, file)) {
             dropped_.push_back({.op = request.op,
                 .token = request.token,

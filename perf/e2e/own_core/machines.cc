@@ -122,7 +122,12 @@ std::uint64_t Member::index() const {
 
 std::string Member::failure() const {
     if (const auto& error = node_->error()) {
-        return fmt::format("member {} has ended: {}", id_, error->message);
+        // A follower that has given the live stream up reads from its files what it has not yet applied.
+        return writes.has_read_dropped ? fmt::format(
+                                             "member {} was held up, and needs the log that this run drops; "
+                                             "measure on two cores that are idle",
+                                             id_)
+                                       : fmt::format("member {} has ended: {}", id_, error->message);
     }
     const bool has_voted = run_.phase >= Phase::kLoaded && node_->member().consensus().term() != term_;
     return has_voted ? "the members have held an election under load; measure on two cores that are idle"

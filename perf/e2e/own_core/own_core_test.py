@@ -15,10 +15,10 @@ def run(*words: str) -> subprocess.CompletedProcess[str]:
 
 
 def measure(*words: str) -> Any:
-    """Other tests may take the cores for so long that the members hold an election."""
-    for _ in range(3):
+    """Other processes may take the cores for so long that the members hold an election, or that one falls behind."""
+    for _ in range(5):
         done = run(*words)
-        if 'an election' not in done.stderr:
+        if 'two cores that are idle' not in done.stderr:
             break
     assert done.returncode == 0, f'{words} ended with {done.returncode}: {done.stderr}'
     found = json.loads(done.stdout)
