@@ -20,7 +20,8 @@ MAY_LEAK = {'ASAN_OPTIONS': 'detect_leaks=0'}
 
 class Sanitized(SystemTest):
     def test_what_needs_no_members(self):
-        done = run([TESTS, '--test-case=c bench*,c handles*,c streams*'], 300,
+        # The sanitizer's allocator stays locked in a child if another thread of the parent has held it at the fork.
+        done = run([TESTS, '--test-case=c bench*,c handles*,c streams*', '--test-case-exclude=*a forked child*'], 300,
                    env={**ALONE, **MAY_LEAK, 'FREE_PORT': str(udp_port())})
         self.assertEqual(done.returncode, 0, done.output())
 
