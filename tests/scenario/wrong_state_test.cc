@@ -23,7 +23,7 @@ struct BankReplica final : sim::SimProcess::Life, Application {
         replica().states().compare_by_time({});  // Its hash is too slow for that.
     }
     int poll(Instant now) override {
-        if (now < busy_until) {
+        if (now < busy_until || (hangs_before_voting && replica().rules().hand_over())) {
             return 0;
         }
         const std::uint64_t before = core.index();
@@ -48,6 +48,7 @@ struct BankReplica final : sim::SimProcess::Life, Application {
 
     std::uint64_t balance = 99;
     Instant busy_until;
+    bool hangs_before_voting = false;
     Duration replay_rest{};  ///< after each turn in which it catches up
     Follower::Core core;
 };
@@ -284,6 +285,7 @@ TEST_CASE_FIXTURE(BankScene, "wrong state: a writer that restarts during the han
     fill_log();
     bank(s).balance = 30;
     launch_heir();
+    bank(a).hangs_before_voting = true;
     give({.verb = ControlVerb::kSwitch, .version = 2});
     REQUIRE(run_until([this] { return shows(health::Kind::kHandingOver); }, seconds(3)));
     a.process.die({});
@@ -382,17 +384,14 @@ TEST_CASE_FIXTURE(BankScene, "bank: nobody is advised to halt it while its only 
     CHECK_MESSAGE(words.find("halt") == std::string::npos, words);
 }
 
-TEST_CASE_FIXTURE(BankScene, "bank: a limit on a name that has not opened is explained, and holds later") {
+TEST_CASE_FIXTURE(BankScene, "bank: without tenants, a limit needs a gateway that has opened") {
     (void)live({.replica = "a"});
     const auto limit = [this](const std::string& name, std::int64_t rate) {
         return outcome_of({.verb = ControlVerb::kLimit, .name = name, .rate = rate});
     };
     CHECK(limit("customer", sequencer::kNoLimit).refusal.starts_with("no gateway or tenant has opened"));
-    CHECK(limit("customer.", 0).refusal.starts_with("no gateway or tenant has opened"));
+    CHECK(limit("customer", 0).refusal.starts_with("no gateway or tenant has opened"));
     CHECK(limit("bank", 0).refusal.starts_with("'bank' is an application"));
-    CHECK(limit("customer", 0).explanation.starts_with("the limit is stored, but so far no gateway"));
-    CHECK(ask() == 0);
-    CHECK(limit("customer", sequencer::kNoLimit) == sequencer::ControlOutcome{});
     CHECK(ask() == 99);
 }
 

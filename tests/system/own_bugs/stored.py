@@ -116,8 +116,7 @@ class StoredLimits(BookTest):
         self.assertIn("limited 'send' to 50 messages a second", status.stdout)
         self.do('limit', 'send', '--remove', '--to', 'book')
         self.assertIn('shut this gateway out', self.send().output())
-        for words, code, text in ((['nobody', '--remove'], 1, 'no gateway or tenant'),
-                                  (['nobody', '--rate', 1], 0, 'the limit is stored, but so far no gateway or tenant'),
+        for words, code, text in ((['nobody', '--rate', 1], 1, 'no gateway or tenant'),
                                   (['book', '--rate', 1], 1, 'is an application'),
                                   (['send', '--rate', 1, '--to', 'nothing'], 1, 'no application'),
                                   (['send', '--rate', '1.5'], 2, 'whole number'), (['send'], 2, '--rate or --remove')):

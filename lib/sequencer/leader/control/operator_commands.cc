@@ -153,7 +153,6 @@ std::optional<Status> OperatorCommands::limit(const ControlCommand& wanted, std:
     const auto is_of_name = [&](const auto& each) { return each.first.first == wanted.name; };
     if (!limits.contains({wanted.name, wanted.application})) {
         const SourceState* application = leader_.applied().find(wanted.application);
-        // A tenant must be confined before it gets its key, so only a removal needs a known name.
         if (std::ranges::none_of(leader_.applied().sources(), is_covered)) {
             const std::string unknown =
                 "no gateway or tenant has opened as " + quote(wanted.name) +
@@ -163,8 +162,10 @@ std::optional<Status> OperatorCommands::limit(const ControlCommand& wanted, std:
                     quote(wanted.name) +
                         " is an application, and limits are on gateways: name a gateway, and give the application with --to");
             }
-            const bool can_cover = !wanted.name.empty() && !wanted.name.ends_with('.');
-            if (!can_cover || (wanted.rate == kNoLimit && std::ranges::none_of(limits, is_of_name))) {
+            // A tenant must be confined before it gets its key. Any other unknown name is a mistake.
+            const bool may_be_tenant = member_.options.link_mode == layout::LinkMode::kRequire &&
+                                       !wanted.name.empty() && wanted.name.find('.') == std::string::npos;
+            if (!may_be_tenant || (wanted.rate == kNoLimit && std::ranges::none_of(limits, is_of_name))) {
                 return fail(ErrorCode::kGeneric, unknown);
             }
             warning = "the limit is stored, but so far " + unknown;
