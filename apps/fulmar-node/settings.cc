@@ -387,9 +387,10 @@ void add_sequencer(SettingTable& table, NodeOptions& o) {
     table.add({"sequencer.queue-time"}, o.sequencer.queue_time, Time{Duration{}, seconds(3600)},
         "How much work may wait for an application; further messages wait in their gateways, which refuse "
         "requests that would be answered too late; 0: only `lead-max` limits the queue");
-    table.add({"sequencer.recovery-time"}, o.sequencer.recovery_time, Time{Duration{}, seconds(86'400)},
+    table.add({"sequencer.recovery-time"}, o.sequencer.recovery_time,
+        config::Maybe<Time>{{Duration{}, seconds(86'400)}, "unset"},
         "A replica takes a snapshot for its own folder when a restart would repeat so much work, unless it is "
-        "the only writer; the status warns at six times as much; 0: neither happens");
+        "the only writer; the status warns at six times as much. 0: neither happens. unset: no such snapshots, and a warning at a minute");
     table.add({"sequencer.away-max"}, o.sequencer.away_max, kInterval,
         "How long gateways wait for a writing application that has no replica left; after that their "
         "messages are refused until a replica returns or the application is halted");

@@ -74,7 +74,7 @@ class InboxScene : public SequencerStage {
                   options.heartbeat_interval = milliseconds(25);
                   options.log_term_length = options.segment_length = setup.log_term_length;
                   options.first_level = setup.level;
-                  sequencer::install(options, {.log_max = setup.log_max});
+                  sequencer::install(options, {.log_max = setup.log_max, .recovery_time = seconds(10)});
               }),
           beside((leader() + 1) % kMembers) {
         net.set_observer(&traffic);

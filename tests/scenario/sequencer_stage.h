@@ -45,7 +45,7 @@ class SequencerStage {
         options.member.session_timeout = session_timeout;
         options.member.log_term_length = 256 * 1024;
         options.member.segment_length = 1024 * 1024;
-        sequencer::install(options.member, {});
+        sequencer::install(options.member, {.recovery_time = seconds(10)});
         for (int i = 0; i < kMembers; ++i) {
             options.member.members.push_back({.id = i,
                 .ingress = endpoint(i, kPort),

@@ -39,8 +39,9 @@ struct LeaderOptions {
     ApplicationLogins logins{};
     /// So much work may wait for an application beyond one round trip. 0: only `lead_max` limits that.
     Duration queue_time = milliseconds(100);
-    /// A replica is asked for a quick-start snapshot when a restart would repeat so much work. 0: never.
-    Duration recovery_time = seconds(10);
+    /// A replica is asked for a quick-start snapshot when a restart would repeat so much work. With 0, no
+    /// recovery counts as slow either. If it is not set, only that warning remains.
+    std::optional<Duration> recovery_time{};
 
     [[nodiscard]] bool lists(std::string_view name) const {
         return applications.empty() || std::ranges::find(applications, name) != applications.end();

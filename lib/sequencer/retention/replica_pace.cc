@@ -14,6 +14,7 @@ constexpr Duration kLiveLagLasts = seconds(5);
 constexpr Duration kStartLagLasts = seconds(60);
 /// A recovery is too long from this multiple of the setting on.
 constexpr std::int64_t kSlowRecoveryFactor = 6;
+constexpr Duration kUsualRecoveryTime = seconds(10);
 
 /// Observers answer nobody, and the other replicas have troubles of their own.
 bool could_answer(const RegisteredReplica& replica, Instant now) {
@@ -48,10 +49,11 @@ bool stays_behind(const RegisteredReplica& replica, Instant now) {
 }
 
 bool is_quick_snapshot_due(std::span<const RegisteredReplica> all, const RegisteredReplica& replica,
-    Duration recovery_time, Instant now) {
+    std::optional<Duration> recovery_time, Instant now) {
     const ReplicaHeartbeat& said = replica.said;
-    if (recovery_time == Duration{} || !said.restart || said.restart->work < recovery_time ||
-        said.restart->quick != QuickSnapshots::kAble || !replica.is_sound(now) || said.build.tied_at != 0) {
+    if (recovery_time.value_or(Duration{}) == Duration{} || !said.restart ||
+        said.restart->work < recovery_time || said.restart->quick != QuickSnapshots::kAble ||
+        !replica.is_sound(now) || said.build.tied_at != 0) {
         return false;
     }
     const auto answers_meanwhile = [&](const RegisteredReplica& other) {
@@ -63,9 +65,11 @@ bool is_quick_snapshot_due(std::span<const RegisteredReplica> all, const Registe
     return said.role != ReplicaRole::kWriter || std::ranges::any_of(all, answers_meanwhile);
 }
 
-ApplicationPace pace_of(std::span<const RegisteredReplica> all, Duration recovery_time, Instant now) {
+ApplicationPace pace_of(
+    std::span<const RegisteredReplica> all, std::optional<Duration> recovery_time, Instant now) {
     ApplicationPace pace;
-    Duration longest = recovery_time * kSlowRecoveryFactor;
+    Duration longest = recovery_time.value_or(kUsualRecoveryTime) * kSlowRecoveryFactor;
+    pace.asks_snapshots = recovery_time.has_value();
     for (const RegisteredReplica& each : all) {
         if (stays_behind(each, now) && (pace.behind == nullptr || each.lag.time > pace.behind->lag.time)) {
             pace.behind = &each;
@@ -103,6 +107,7 @@ health::Troubles ApplicationPace::troubles(const std::string& application) const
         found.push_back(health::Trouble{health::Kind::kSlowRecovery, application}
                             .with("replica", base::printable(recovers_slowly->said.replica))
                             .with("time", base::duration_text(restart.work + restart.pause))
+                            .when("unset", !asks_snapshots)
                             .when("no_folder", restart.quick == QuickSnapshots::kNoFolder)
                             .when("doubted", restart.quick == QuickSnapshots::kDoubted)
                             .when("alone", restart.quick == QuickSnapshots::kAble));

@@ -22,7 +22,7 @@ void measure_lag(std::span<const RegisteredReplica> all, RegisteredReplica& repl
 /// Whether the replica should take a quick-start snapshot now. A writer does so only while another one
 /// answers in its place. `recovery_time` is LeaderOptions::recovery_time.
 [[nodiscard]] bool is_quick_snapshot_due(std::span<const RegisteredReplica> all,
-    const RegisteredReplica& replica, Duration recovery_time, Instant now);
+    const RegisteredReplica& replica, std::optional<Duration> recovery_time, Instant now);
 
 /// Its pointers are valid until the replicas change.
 struct ApplicationPace {
@@ -31,10 +31,11 @@ struct ApplicationPace {
     const RegisteredReplica* recovers_slowly = nullptr;   ///< that replica, if the time is too long
     const RegisteredReplica* behind = nullptr;            ///< the one that stays furthest behind
     const RegisteredReplica* diverged_standby = nullptr;  ///< It cannot take a writer's place at all.
+    bool asks_snapshots = true;
 
     [[nodiscard]] health::Troubles troubles(const std::string& application) const;
 };
 [[nodiscard]] ApplicationPace pace_of(
-    std::span<const RegisteredReplica> all, Duration recovery_time, Instant now);
+    std::span<const RegisteredReplica> all, std::optional<Duration> recovery_time, Instant now);
 
 }  // namespace fulmar::sequencer

@@ -77,7 +77,7 @@ class Retention {
         : host_(host), order_(order), claims_(claims), retention_(retention), asks_(replicas_, seed) {}
 
     /// See LeaderOptions::recovery_time.
-    void set_recovery_time(Duration time) { recovery_time_ = time; }
+    void set_recovery_time(std::optional<Duration> time) { recovery_time_ = time; }
     /// Call this with the chores, on every member.
     void poll(Instant now);
     /// Whether the next periodic plan is so near that plan_ahead() should make it.
@@ -174,7 +174,7 @@ class Retention {
     const OrderState& order_;
     const Claims& claims_;
     const std::optional<Duration> retention_;
-    Duration recovery_time_{};
+    std::optional<Duration> recovery_time_;
     Instant now_;
 
     // The state that every member keeps.

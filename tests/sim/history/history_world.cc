@@ -100,7 +100,7 @@ void HistoryWorld::add_hosts() {
     member.announced_leader_timeout = milliseconds(750);
     member.log_term_length = member.segment_length = MemberDirectory::kSegmentLength;
     member.first_level = draws_.chance(0.3) ? cluster::Level::kFirst : cluster::kNewestLevel;
-    sequencer::LeaderOptions leader{.log_max = kLogMax};
+    sequencer::LeaderOptions leader{.log_max = kLogMax, .recovery_time = seconds(10)};
     if (draws_.chance(0.5)) {
         leader.retention = seconds(2);
     }

@@ -193,7 +193,7 @@ void Stage::add_members(const cluster::MemberOptions& member_options) {
         options.member.election_timeout = milliseconds(150);
         options.member.heartbeat_interval = milliseconds(25);
     }
-    sequencer::install(options.member, {});
+    sequencer::install(options.member, {.recovery_time = seconds(10)});
     for (int i = 0; i < kMembers; ++i) {
         options.member.members.push_back({i, stage_address(i, kStagePort), stage_address(i, kStagePort + 1),
             stage_address(i, kStagePort + 2), stage_address(i, kStagePort + 3),

@@ -170,7 +170,7 @@ class Run {
         options.member.election_timeout = milliseconds(150);
         options.member.log_term_length = kTermLength;
         options.member.segment_length = 1024 * 1024;
-        sequencer::install(options.member, {});
+        sequencer::install(options.member, {.recovery_time = seconds(10)});
         for (int i = 0; i < members_; ++i) {
             options.member.members.push_back(
                 {i, address(i, kPort), address(i, kPort + 1), address(i, kPort + 2), address(i, kPort + 3),

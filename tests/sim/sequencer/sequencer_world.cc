@@ -139,7 +139,7 @@ class SequencerWorkload final : public ClusterWorkload {
 };
 
 void SequencerWorkload::configure(cluster::MemberOptions& member) {
-    sequencer::LeaderOptions leader;
+    sequencer::LeaderOptions leader{.recovery_time = seconds(10)};
     members_.clear();
     for (cluster::MemberAddress& each : member.members) {
         members_ += (members_.empty() ? "" : ",") + std::to_string(each.id) + "=" + each.ingress;

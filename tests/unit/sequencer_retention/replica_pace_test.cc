@@ -31,7 +31,7 @@ struct TwoWriters {
         }
     }
     RestartReport& restart(std::size_t replica) { return all[replica].said.restart.value(); }
-    [[nodiscard]] ApplicationPace pace(Duration setting = kSetting) const {
+    [[nodiscard]] ApplicationPace pace(std::optional<Duration> setting = kSetting) const {
         return pace_of(all, setting, now);
     }
     [[nodiscard]] std::string words() const {
@@ -173,7 +173,7 @@ TEST_CASE_FIXTURE(
     restart(1).work = seconds(61);
     CHECK(pace().recovers_slowly == &all[1]);
     CHECK_MESSAGE(has(words(), "start the replica with --snapshots"), words());
-    CHECK(pace({}).recovers_slowly == nullptr);
+    CHECK(pace(Duration{}).recovers_slowly == nullptr);
     all[1].said.from_start = true;
     CHECK(pace().recovers_slowly == nullptr);
     all[1].said.role = ReplicaRole::kObserver;
@@ -188,6 +188,15 @@ TEST_CASE_FIXTURE(
     restart(0).work = seconds(600);
     restart(1).work = seconds(100);
     CHECK(pace().recovers_slowly == &all[1]);
+}
+
+TEST_CASE_FIXTURE(TwoWriters, "replica pace: without the setting there is a warning, and no snapshot") {
+    all[0].said.restart = RestartReport{seconds(60), {}, QuickSnapshots::kAble};
+    CHECK(is_quick_snapshot_due(all, all[0], kSetting, now));
+    CHECK_FALSE(is_quick_snapshot_due(all, all[0], std::nullopt, now));
+    CHECK(pace(std::nullopt).recovers_slowly == nullptr);
+    all[0].said.restart = RestartReport{seconds(61), {}, QuickSnapshots::kAble};
+    CHECK(pace(std::nullopt).recovers_slowly == all.data());
 }
 
 TEST_CASE("replica pace: the leader asks one writer at a time for a quick-start snapshot") {
