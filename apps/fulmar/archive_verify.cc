@@ -84,7 +84,7 @@ void verify_checksums(ArchiveStorage& storage, const ArchiveDirectory& directory
             faults.insert(faults.end(), check->faults().begin(), check->faults().end());
         } else if (is_of_topic && check->end() > from) {
             verdict.faults.push_back(archive::sidecar_name(recording.id, file.base) +
-                                     ": is missing, so the topic's readers get a gap");
+                                     ": is missing, so the topic's messages there cannot be checked");
         }
     }
     for (const auto& fault : faults) {

@@ -151,6 +151,7 @@ bool ReplayReader::plan(Piece& piece, const Range& range) {
             fail_uncovered(std::min(end, segment_base_ + subject_.shape.segment_length));
             return false;
         }
+        unchecked_from_ = unchecked_from_ < 0 ? read_position_ : unchecked_from_;
         return plan_uncovered(piece, std::min(range.until, end));
     }
     if (entry.kind == SidecarKind::kPadding && entry.position < read_position_) {

@@ -4,8 +4,8 @@
 /// CRC-32C; a block of which only a part is wanted is read and checked as a whole. What looks bad is read
 /// again before it is believed to be. Of a recording that goes on, a block is read when all of it is
 /// recorded, so that a live replay is checked like any other.
-/// What no entry covers is not checked, unless it `needs_checksums`: a stock archive's segments have none.
-/// There the frames' own checksums are looked at, if the archive is told that they have some.
+/// A stock archive's segments have no entries. Bytes without an entry count as damaged if the subject
+/// `needs_checksums`. Otherwise only their frames' own checksums are checked, if they have any.
 ///
 /// Memory: two pieces of `read_length`, or of the longest block if that is longer, whatever the recording's
 /// length; nothing is allocated per block. threads: the replayer's. errors: failure(), which stays.
@@ -99,6 +99,8 @@ class ReplayReader final : public StorageUser {
     [[nodiscard]] bool carry_over();
 
     [[nodiscard]] const std::optional<Failure>& failure() const { return failure_; }
+    /// Returns the first position that it has read without a checksum, or -1.
+    [[nodiscard]] std::int64_t unchecked_from() const { return unchecked_from_; }
     [[nodiscard]] const IoTotals& reads() const { return reads_; }
 
     /// The storage has a request of this reader.
@@ -127,6 +129,7 @@ class ReplayReader final : public StorageUser {
     std::array<Piece, 2> pieces_;
     std::size_t front_ = 0;
     std::int64_t read_position_;  // up to here reads are under way or done
+    std::int64_t unchecked_from_ = -1;
 
     port::FileHandle file_ = port::FileHandle::kNone;
     std::int64_t segment_base_ = -1;  // of file_

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "archive/listed_damage.h"
 #include "archive_server/channels.h"
 #include "base/printable.h"
 #include "config/aliases.h"
@@ -50,7 +51,7 @@ void Replays::start(Asker asker, const Request& request) {
     auto replay = std::make_unique<Replay>();
     replay->asker = asker;
     replay->is_of_topic = is_of_topic;
-    replay->init.needs_checksums = is_of_topic;
+    replay->init.needs_checksums = is_of_topic && options.requires_checksums;
     replay->rights = request.rights;
     if (const ControlSession* session = context_.sessions.find(asker.control_session_id)) {
         replay->client = session->description();
@@ -249,10 +250,28 @@ int Replays::poll() {
         if (replay->session == nullptr && !replay->is_over) {
             begin(*replay);
         }
+        note_unchecked(*replay);
     }
     work += static_cast<int>(std::erase_if(replays_, [](const auto& replay) { return replay->is_over; }));
     std::erase_if(tokens_, [&](const Token& token) { return context_.now > token.until; });
     return work + answer_stops();
+}
+
+/// Only this archive records a topic, so all of it has had checksums.
+void Replays::note_unchecked(const Replay& replay) {
+    const std::int64_t from =
+        replay.is_of_topic && replay.session != nullptr ? replay.session->unchecked_from() : -1;
+    const std::int64_t id = replay.init.recording_id;
+    if (from < 0 || context_.damaged.contains(id)) {
+        return;
+    }
+    const std::string why = "recording " + std::to_string(id) + " is " + std::string(kDamageBegin) + "from " +
+                            std::to_string(from) +
+                            ": it has lost checksums, so its topic's readers get unchecked messages";
+    context_.damaged.emplace(
+        id, DamagedRecording{.id = id, .begin = from, .why = why, .may_be_extended = true});
+    context_.report(ErrorCode::kGeneric,
+        why + "; restore its .crc files from a copy, or set require-checksums to give them a gap");
 }
 
 void Replays::begin(Replay& replay) {

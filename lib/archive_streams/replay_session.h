@@ -60,7 +60,7 @@ class ReplaySession {
         ExclusivePublication* publication = nullptr;  ///< outlives the session
         std::int32_t read_length = 0;                 ///< of a piece
         bool checks_frames = false;                   ///< by Aeron's checksum, what no sidecar covers
-        bool needs_checksums = false;  ///< Only this archive records a topic, so all of it had checksums.
+        bool needs_checksums = false;                 ///< See ReplayReader::Subject.
         bool keeps_overruns =
             false;  ///< In any other recording than a raw one, a peer has written the padding.
         Duration connect_timeout;
@@ -77,6 +77,10 @@ class ReplaySession {
     [[nodiscard]] std::int64_t recording_id() const { return init_.recording_id; }
     /// Lowest position that it still reads.
     [[nodiscard]] std::int64_t position() const { return position_told_.load(std::memory_order_relaxed); }
+    /// See ReplayReader::unchecked_from(). Any thread may ask.
+    [[nodiscard]] std::int64_t unchecked_from() const {
+        return unchecked_from_.load(std::memory_order_relaxed);
+    }
     [[nodiscard]] Outcome outcome() const { return outcome_; }
     [[nodiscard]] ArchiveErrorCode error_code() const { return error_code_; }
     [[nodiscard]] const std::string& error() const { return error_; }
@@ -139,6 +143,7 @@ class ReplaySession {
     std::int64_t recorded_;          // as limit() saw it
     bool may_grow_ = false;
     std::atomic<std::int64_t> position_told_;
+    std::atomic<std::int64_t> unchecked_from_ = -1;
 };
 
 }  // namespace fulmar::archive

@@ -193,7 +193,8 @@ class Topics(ArchiveTest):
         self.assertEqual(int(lines[-1]['message']), 5000)
 
     def test_a_reader_gets_nothing_whose_checksum_is_lost(self):
-        archive = self.archive('archive', None, '--config', self.table('[topics.t]\nchannel = "aeron:ipc?term-length=64k"\n'))
+        table = self.table('require-checksums = true\n[topics.t]\nchannel = "aeron:ipc?term-length=64k"\n')
+        archive = self.archive('archive', None, '--config', table)
         self.write(numbers(1, 5000, 1000))
         os.remove(f'{self.scratch}/archive/0-{1 << 20}.crc')
         with open(f'{self.scratch}/archive/0-{3 << 20}.crc', 'r+b') as file:
