@@ -33,7 +33,7 @@ struct ModulesNumbers
 constexpr std::array<std::uint16_t, 3> kUnneededTemplates{103, 106, 107};
 
 Unexpected<Error> damaged_part(const std::string& what) {
-    return fail(ErrorCode::kGeneric, what + ", so it is damaged: import another member's directories");
+    return fail(ErrorCode::kGeneric, what + ", so it is damaged: " + kImportAnother);
 }
 
 Status check_later(Bytes entry) {

@@ -21,6 +21,7 @@ struct LogEntry {
     explicit LogEntry(const std::byte* at)
         : recording(base::load_le<std::int64_t>(at, 0)),
           term(base::load_le<std::int64_t>(at, 8)),
+          term_begin(base::load_le<std::int64_t>(at, 16)),
           position(base::load_le<std::int64_t>(at, 24)),
           time(base::load_le<std::int64_t>(at, 32)),
           service(base::load_le<std::int32_t>(at, 40)),
@@ -28,6 +29,7 @@ struct LogEntry {
 
     std::int64_t recording;
     std::int64_t term;
+    std::int64_t term_begin;
     std::int64_t position;  // A term has -1 until it has ended.
     std::int64_t time;
     std::int32_t service;
@@ -46,7 +48,7 @@ Result<std::vector<LogEntry>> valid_entries(Bytes file) {
         if (type > kStandbyEntry && entry.type != kRemovedEntry) {
             return fail(ErrorCode::kGeneric,
                 std::string(kRecordingLogName) + " has an entry of the unknown type " + std::to_string(type) +
-                    ", so it is damaged or newer than Aeron 1.53: import another member's directories, or use a newer Fulmar");
+                    ", so it is damaged or newer than Aeron 1.53: use a newer Fulmar, or " + kImportAnother);
         }
         if (entry.type >= 0) {
             entries.push_back(entry);
@@ -62,19 +64,19 @@ Result<std::vector<LogEntry>> valid_entries(Bytes file) {
 
 }  // namespace
 
-Result<AeronSnapshot> find_snapshot(Bytes recording_log) {
+Result<AeronSnapshot> find_snapshot(Bytes recording_log, const std::optional<AeronSnapshot>& witness) {
     FULMAR_TRY(entries, valid_entries(recording_log));
     std::ranges::stable_sort(
         entries, {}, [](const LogEntry& each) { return std::tuple(each.term, each.position); });
     const auto term = std::ranges::find(entries.rbegin(), entries.rend(), kTermEntry, &LogEntry::type);
-    if (term == entries.rend() || term->position < 0) {
+    if (term == entries.rend() || (term->position < 0 && !witness)) {
         return fail(ErrorCode::kGeneric,
-            "no shutdown has ended this member's last term, so it may lack later requests: import a follower that has taken part in ClusterTool's shutdown, since a leader may exit before it notes that");
+            "no shutdown has ended this member's last term, so it may lack later requests: if it has led ClusterTool's shutdown, give a follower's clusterDir as --witness");
     }
+    const std::int64_t log_end = witness && term->position < 0 ? witness->log_end : term->position;
     const auto module = std::ranges::find_if(entries.rbegin(), entries.rend(),
         [](const LogEntry& each) { return each.type == kSnapshotEntry && each.service == kModuleId; });
-    if (module == entries.rend() || module->position <= 0 || module->position > term->position ||
-        module->term < 0) {
+    if (module == entries.rend() || module->position <= 0 || module->position > log_end || module->term < 0) {
         return refuse_log("this member has no valid snapshot");
     }
     AeronSnapshot found{.position = module->position,
@@ -82,7 +84,16 @@ Result<AeronSnapshot> find_snapshot(Bytes recording_log) {
         .time = module->time,
         .of_module = module->recording,
         .of_log = term->recording,
-        .log_end = term->position};
+        .last_term = term->term,
+        .last_term_begin = term->term_begin,
+        .log_end = log_end};
+    const auto end_of = [](const AeronSnapshot& each) {
+        return std::tuple(each.position, each.time, each.last_term, each.log_end);
+    };
+    if (witness && end_of(*witness) != end_of(found)) {
+        return refuse_log(
+            "the witness has another last snapshot or term, so one of them has missed the shutdown");
+    }
     for (const LogEntry& each : entries) {
         const bool is_part = each.type == kSnapshotEntry && each.position == found.position;
         if (is_part && each.service > 0) {

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 
 #include "cluster_bridge/messages.h"
 #include "fulmar/result.h"
@@ -13,6 +14,8 @@ inline constexpr const char* kRecordingLogName = "recording.log";
 /// It ends the errors that a new shutdown cures.
 inline constexpr const char* kShutDownAgain =
     "end the whole cluster with ClusterTool's shutdown, and import its last leader's directories";
+/// It ends the errors about damage.
+inline constexpr const char* kImportAnother = "import another member's directories with --any-role";
 
 struct AeronSnapshot {
     std::int64_t position = 0;
@@ -22,11 +25,16 @@ struct AeronSnapshot {
     std::int64_t of_module = -1;
     std::int64_t of_service = -1;
     std::int64_t of_log = -1;
+    std::int64_t last_term = 0;
+    std::int64_t last_term_begin = 0;
     std::int64_t log_end = -1;  ///< where the shutdown has ended the log
 };
 
-/// Returns the last valid snapshot.
-/// errors: there is none, the cluster has several services, or no shutdown has ended the member's last term.
-[[nodiscard]] Result<AeronSnapshot> find_snapshot(Bytes recording_log);
+/// Returns the last valid snapshot. A leader may exit before it notes the shutdown. The `witness` of another
+/// member then shows where the log has ended.
+/// errors: there is none, the cluster has several services, no shutdown has ended the member's last term, or
+/// the witness has ended elsewhere.
+[[nodiscard]] Result<AeronSnapshot> find_snapshot(
+    Bytes recording_log, const std::optional<AeronSnapshot>& witness = {});
 
 }  // namespace fulmar::bridge

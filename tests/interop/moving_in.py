@@ -23,7 +23,7 @@ def on_our_members(program, **settings):
 
 
 def shut_down_stock_cluster(bench):
-    """Ends it in the middle of traffic, after an earlier snapshot. Returns its service's last state."""
+    """Ends it in the middle of traffic, after an earlier snapshot. Returns its leader, and the service's last state."""
     program = java_program(bench, 'Tally', {**SETTINGS, **SMALL_FILES})
     members = [bench.started(Process(program(types.SimpleNamespace(dir=f'{bench.scratch}/driver-{member}'),
                                              'member', member, INGRESS, bench.scratch))) for member in ENDPOINTS]
@@ -43,28 +43,31 @@ def shut_down_stock_cluster(bench):
     for member in members:
         await_that(lambda: 'terminated' in member.stderr, 'the shutdown', 60, member)
     caller.kill()
-    # Aeron's followers may keep a moved timer after it has fired.
-    await_that(lambda: import_member(bench, leader).returncode == 0, 'the import', 30)
-    return json.loads(members[leader].stdout.splitlines()[-1])
+    follower = next(member for member in ENDPOINTS if member != leader)
+    await_that(lambda: f'the directories of member {leader}' in import_member(bench, follower).stderr, "a follower's refusal", 30)
+    await_that(lambda: import_member(bench, leader, '--witness', f'{bench.scratch}/cluster-{follower}').returncode == 0,
+               'the import', 30)
+    return leader, json.loads(members[leader].stdout.splitlines()[-1])
 
 
-def import_member(bench, member):
+def import_member(bench, member, *more):
     return run([FULMAR, 'cluster', 'import', '--cluster-dir', f'{bench.scratch}/cluster-{member}', '--archive-dir',
-                f'{bench.scratch}/archive-{member}', '--dir', f'{bench.scratch}/imported', '--log-term-length', '128k'])
+                f'{bench.scratch}/archive-{member}', '--dir', f'{bench.scratch}/imported', '--log-term-length', '128k', *more])
 
 
-def write_sample(bench, state, path):
+def write_sample(bench, leader, state, path):
     pathlib.Path(bench.scratch, 'state.json').write_text(json.dumps(state))
     with tarfile.open(path, 'w:xz') as sample:
-        for name, source in ('cluster', 'cluster-0'), ('archive', 'archive-0'), ('state.json', 'state.json'):
+        for name, source in ('cluster', f'cluster-{leader}'), ('archive', f'archive-{leader}'), ('state.json', 'state.json'):
             sample.add(f'{bench.scratch}/{source}', name)
 
 
 def check_import(bench, figures):
-    figures['at the shutdown'] = old = shut_down_stock_cluster(bench)
+    leader, old = shut_down_stock_cluster(bench)
+    figures['at the shutdown'] = old
     need(old['timers'] > 0, 'no timer was pending')
     if path := os.environ.get('WRITE_SAMPLE'):
-        write_sample(bench, old, path)
+        write_sample(bench, leader, old, path)
     with on_our_members(java_program(bench, 'Tally'), **{'segment-length': '64m'}) as cluster:
         cluster.restore_from(f'{bench.scratch}/imported')
         cluster.start_pairs()

@@ -18,29 +18,69 @@ using AeronPart = bridge::AeronState::Part;
 /// Aeron takes a mark file for alive so long.
 constexpr std::int64_t kAeronMarkLivesMs = 10'000;
 
-/// The file may be elsewhere or of an older layout. Then only the open term shows that the member runs.
-Status check_not_running(const std::string& cluster_dir) {
-    const auto mark = drivers::FileMemoryMap().open(cluster_dir + "/cluster-mark.dat", false);
-    if (!mark) {
-        return Done{};
+struct AeronMark {
+    std::int32_t member = 0;
+    std::int64_t active_ms = 0;
+};
+
+/// The file may be elsewhere or of an older layout.
+std::optional<AeronMark> mark_in(const std::string& cluster_dir) {
+    const auto file = drivers::FileMemoryMap().open(cluster_dir + "/cluster-mark.dat", false);
+    const auto header =
+        sbe::Decoder<cluster::MarkFileHeader>::decode(file ? (*file)->bytes() : bridge::Bytes());
+    if (!header) {
+        return std::nullopt;
     }
-    const auto header = sbe::Decoder<cluster::MarkFileHeader>::decode((*mark)->bytes());
-    if (header &&
-        header->get<"activityTimestamp">() > drivers::SystemClock().epoch_ms() - kAeronMarkLivesMs) {
+    return AeronMark{header->get<"memberId">(), header->get<"activityTimestamp">()};
+}
+
+/// Without a mark file, only the open term shows that the member runs.
+Result<bridge::AeronSnapshot> snapshot_in(
+    const std::string& cluster_dir, const char* flag, const std::optional<bridge::AeronSnapshot>& witness) {
+    if (const auto mark = mark_in(cluster_dir);
+        mark && mark->active_ms > drivers::SystemClock().epoch_ms() - kAeronMarkLivesMs) {
         return fail(ErrorCode::kGeneric,
             fmt::format("its member is running, or did so within the last 10 s: {}", bridge::kShutDownAgain));
     }
-    return Done{};
-}
-
-Result<bridge::AeronSnapshot> snapshot_in(const std::string& cluster_dir) {
-    FULMAR_TRY_VOID(check_not_running(cluster_dir));
     const auto list = drivers::FileMemoryMap().open(cluster_dir + "/" + bridge::kRecordingLogName, false);
     if (!list) {
         return fail(ErrorCode::kGeneric,
-            list.error().message + "; give the consensus module's clusterDir as --cluster-dir");
+            list.error().message + "; give the consensus module's clusterDir as " + flag);
     }
-    return bridge::find_snapshot((*list)->bytes());
+    return bridge::find_snapshot((*list)->bytes(), witness);
+}
+
+Result<bridge::AeronSnapshot> witnessed_snapshot(const AeronDirectories& dirs) {
+    std::optional<bridge::AeronSnapshot> witness;
+    if (!dirs.witness.empty()) {
+        const auto seen = snapshot_in(dirs.witness, "--witness", {});
+        if (!seen) {
+            return fail(ErrorCode::kGeneric, dirs.witness + " is no witness: " + seen.error().message);
+        }
+        witness = *seen;
+    }
+    return snapshot_in(dirs.cluster, "--cluster-dir", witness);
+}
+
+/// A follower's consensus module hears of a timer's end and of the service's requests in either order. So it
+/// may keep a timer that has fired, or lack one.
+Status check_role(const std::string& cluster_dir, std::optional<std::int32_t> leader) {
+    const std::optional<AeronMark> mark = mark_in(cluster_dir);
+    if (!mark || !leader) {
+        return fail(ErrorCode::kGeneric,
+            fmt::format(
+                "{}, and only a leader's timers are exact: add --any-role if this member has led, or if the "
+                "service has no timers",
+                mark ? "the log no longer shows who has led" : "no cluster-mark.dat names its member"));
+    }
+    if (mark->member != *leader) {
+        return fail(ErrorCode::kGeneric,
+            fmt::format(
+                "member {} was a follower, whose timers may fire twice or never: import the directories "
+                "of member {}, and give this clusterDir as --witness",
+                mark->member, *leader));
+    }
+    return Done{};
 }
 
 class AeronRecordings {
@@ -74,9 +114,37 @@ class AeronRecordings {
         return state_.end();
     }
 
+    /// Returns nothing if the log no longer has the first event of its last term.
+    [[nodiscard]] std::optional<std::int32_t> leader_of(const bridge::AeronSnapshot& snapshot) const {
+        const std::size_t index = directory_.catalog().find(snapshot.of_log);
+        const archive::Recording log = directory_.catalog().at(index);
+        const auto shape = archive::SegmentShape::of(log);
+        std::int64_t position = snapshot.last_term_begin;
+        if (!shape || position < log.start_position || position % wire::kFrameAlignment != 0) {
+            return std::nullopt;
+        }
+        for (int frames = 0; frames < 2 && position < snapshot.log_end;
+             ++frames) {  // Padding may come first.
+            const std::int64_t base = archive::segment_base(
+                log.start_position, position, shape->term_length, shape->segment_length);
+            const auto mapping = directory_.map(log.id, base);
+            const auto offset = static_cast<std::size_t>(position - base) + wire::kDataHeaderLength;
+            if (!mapping || (*mapping)->bytes().size() < offset) {
+                return std::nullopt;
+            }
+            const auto event =
+                sbe::Decoder<cluster::NewLeadershipTermEvent>::decode((*mapping)->bytes().subspan(offset));
+            if (event && event->get<"leadershipTermId">() == snapshot.last_term) {
+                return event->get<"leaderMemberId">();
+            }
+            position += shape->term_length - position % shape->term_length;
+        }
+        return std::nullopt;
+    }
+
   private:
     static Unexpected<Error> damaged(const std::string& why) {
-        return fail(ErrorCode::kGeneric, why + ": import another member's directories");
+        return fail(ErrorCode::kGeneric, why + ": " + bridge::kImportAnother);
     }
 
     /// Returns the position after it.
@@ -134,15 +202,19 @@ class AeronRecordings {
 
 }  // namespace
 
-Result<AeronMember> read_aeron_member(const std::string& cluster_dir, const std::string& archive_dir) {
-    const auto found = snapshot_in(cluster_dir);
+Result<AeronMember> read_aeron_member(const AeronDirectories& dirs) {
+    const std::string& archive_dir = dirs.archive;
+    const auto refuse = [&dirs](const Error& why) {
+        return fail(ErrorCode::kGeneric, "cannot import " + dirs.cluster + ": " + why.message);
+    };
+    const auto found = witnessed_snapshot(dirs);
     if (!found) {
-        return fail(ErrorCode::kGeneric, "cannot import " + cluster_dir + ": " + found.error().message);
+        return refuse(found.error());
     }
     auto directory = ArchiveDirectory::open(archive_dir, "give the member's archiveDir as --archive-dir");
     if (!directory) {
         return fail(ErrorCode::kGeneric, "cannot import " + archive_dir + ": " + directory.error().message +
-                                             ", or import another member's directories");
+                                             ", or " + bridge::kImportAnother);
     }
     FULMAR_TRY(storage, ArchiveStorage::open(archive_dir, true));
     AeronMember member{*found, std::make_unique<bridge::AeronState>(*found)};
@@ -158,6 +230,10 @@ Result<AeronMember> read_aeron_member(const std::string& cluster_dir, const std:
         recordings.read(AeronPart::kService, found->of_service)));
     FULMAR_TRY_VOID(named("the log", found->of_log,
         recordings.read(AeronPart::kLog, found->of_log, found->position, found->log_end)));
+    if (const Status led = check_role(dirs.cluster, recordings.leader_of(*found));
+        !led && !dirs.takes_any_role) {
+        return refuse(led.error());
+    }
     return member;
 }
 

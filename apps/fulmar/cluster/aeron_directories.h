@@ -9,13 +9,20 @@
 
 namespace fulmar::cli {
 
+struct AeronDirectories {
+    std::string cluster;
+    std::string archive;
+    std::string witness;  ///< another member's clusterDir, or empty
+    bool takes_any_role = false;
+};
+
 struct AeronMember {
     bridge::AeronSnapshot snapshot;
     std::unique_ptr<bridge::AeronState> state;
 };
 
-/// errors: the member runs, its last snapshot is not all of its state, or a file is missing or damaged.
-[[nodiscard]] Result<AeronMember> read_aeron_member(
-    const std::string& cluster_dir, const std::string& archive_dir);
+/// errors: the member runs or was not the leader, its last snapshot is not all of its state, or a file is
+/// missing or damaged.
+[[nodiscard]] Result<AeronMember> read_aeron_member(const AeronDirectories& dirs);
 
 }  // namespace fulmar::cli

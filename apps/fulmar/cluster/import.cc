@@ -31,8 +31,7 @@ constexpr std::string_view kImportVerb = "cluster import";
 constexpr const char* kImportedName = "import.new";
 
 struct ImportOptions {
-    std::string cluster_dir;
-    std::string archive_dir;
+    AeronDirectories old;
     std::string dir;
     std::int32_t term_length = cluster::MemberOptions{}.log_term_length;
     std::int32_t mtu = cluster::MemberOptions{}.log_mtu;
@@ -175,7 +174,7 @@ bool is_inside(const std::string& inner, const std::string& outer) {
 }
 
 Status write_import(const ImportOptions& options, AeronMember member) {
-    if (is_inside(options.dir, options.cluster_dir) || is_inside(options.dir, options.archive_dir)) {
+    if (is_inside(options.dir, options.old.cluster) || is_inside(options.dir, options.old.archive)) {
         return fail(ErrorCode::kGeneric,
             "it is inside an old directory, which must stay as it is: give another --dir");
     }
@@ -197,7 +196,7 @@ Status write_import(const ImportOptions& options, AeronMember member) {
 }
 
 Status import_member(const ImportOptions& options) {
-    FULMAR_TRY(member, read_aeron_member(options.cluster_dir, options.archive_dir));
+    FULMAR_TRY(member, read_aeron_member(options.old));
     const bridge::AeronState::Facts facts = member.state->facts();
     const std::int64_t position = member.snapshot.position;
     const std::int64_t length = member.state->frames().length();
@@ -238,12 +237,17 @@ Run add_cluster_import(CLI::App& cluster) {
     auto* verb = cluster.add_subcommand(
         "import", "make a backup from the directories of an Aeron Cluster that was shut down");
     verb->add_option(
-            "--cluster-dir", options->cluster_dir, "the clusterDir of the last leader's consensus module")
+            "--cluster-dir", options->old.cluster, "the clusterDir of the last leader's consensus module")
         ->type_name("DIR")
         ->required();
-    verb->add_option("--archive-dir", options->archive_dir, "the archiveDir of the same member")
+    verb->add_option("--archive-dir", options->old.archive, "the archiveDir of the same member")
         ->type_name("DIR")
         ->required();
+    verb->add_option("--witness", options->old.witness,
+            "a follower's clusterDir, which shows the shutdown if the leader has exited before noting it")
+        ->type_name("DIR");
+    verb->add_flag("--any-role", options->old.takes_any_role,
+        "accept a member that is not known to have led, although a follower's timers may fire twice or never");
     verb->add_option("--dir", options->dir, "an empty or new directory for the backup")
         ->type_name("DIR")
         ->required();
