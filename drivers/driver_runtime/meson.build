@@ -15,7 +15,7 @@ driver_runtime_deps = [agent_dep, bare_settings_dep, port_dep, memory_map_dep, p
     placement_dep, secure_dir_dep, bare_client_dep, workers_dep, threads_dep]
 driver_runtime_lib = static_library('fulmar_driver_runtime',
     'agent_runner.cc', 'bypass_port.cc', 'driver_setting_table.cc', 'driver_settings.cc', 'inline_directory.cc', 'loss_interceptors.cc', 'media_driver.cc', 'name_service.cc',
-    'port_factory.cc', 'privileges.cc', 'sealed_links.cc', 'signals.cc', 'small_memory.cc', 'system_resolver.cc', 'table_resolver.cc', 'threading.cc', 'unused_settings.cc',
+    'option_settings.cc', 'port_factory.cc', 'privileges.cc', 'sealed_links.cc', 'signals.cc', 'small_memory.cc', 'system_resolver.cc', 'table_resolver.cc', 'threading.cc', 'unused_settings.cc',
     link_whole: driver_version_lib,
     include_directories: [lib_inc, root_inc],
     dependencies: driver_runtime_deps,

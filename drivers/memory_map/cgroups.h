@@ -15,7 +15,7 @@ namespace fulmar::drivers {
 struct ProcessorQuota {
     std::string group;
     double processors = 0;
-    std::int64_t periods = 0;    ///< in which the group had work
+    std::int64_t periods = 0;    ///< periods in which the group had work
     std::int64_t throttled = 0;  ///< periods in which it has used up its quota
 };
 
@@ -23,7 +23,7 @@ struct ProcessorQuota {
 struct MemoryRoom {
     std::string group;
     std::int64_t limit = 0;
-    /// What shared memory may still take. Cached files count as free, and a reserve for heaps does not.
+    /// Shared memory may still take this much. Cached files count as free. A reserve for heaps is left out.
     std::int64_t room = 0;
 };
 
@@ -41,7 +41,7 @@ class Cgroups {
     /// kernel does not tell.
     [[nodiscard]] std::vector<Group> groups(std::string_view controller) const;
 
-    /// The nearest comes first.
+    /// The quota of the process's own group comes first.
     [[nodiscard]] std::vector<ProcessorQuota> processor_quotas() const;
     /// Returns the group with the least room, or nothing if none has a limit.
     [[nodiscard]] std::optional<MemoryRoom> memory_room() const;
