@@ -29,7 +29,7 @@ void set_feeds(MemberOptions& member) {
     }
 }
 
-/// With the place that is to be mended, where the setting was given.
+/// The error begins with the file or variable that has given the setting.
 Unexpected<Error> refuse(
     const config::SettingsLoader& loader, std::string_view name, const std::string& why) {
     const config::SettingOrigin& origin = loader.origin(name);

@@ -62,12 +62,17 @@ class Bridge final : public cluster::ExternalService {
         health.is_authenticator_silent = options_.relays_logins &&
                                          health.container != cluster::ContainerState::kAbsent &&
                                          logins_.is_silent();
+        health.are_logins_late = !health.is_authenticator_silent && logins_.has_been_late();
         health.is_snapshot_empty = is_snapshot_empty_ && !options_.accepts_empty_snapshots;
         health.layer_state =
             (container_.errors() > 0 ? cluster::kContainerHasThrown : 0) |
             (options_.relays_logins && logins_.is_absent() ? cluster::kAuthenticatorIsAbsent : 0);
     }
     [[nodiscard]] std::optional<bool> stores_snapshot() const override;
+    /// A service whose log an older release has replaced by an empty snapshot goes on as it did there.
+    [[nodiscard]] bool accepts_empty_snapshots() const override {
+        return options_.accepts_empty_snapshots || (may_have_lost_state_ && is_snapshot_empty_);
+    }
 
     void on_message(const ClusterMessage& /*message*/, ClusterServiceContext& /*context*/) override {}
     void on_session_close(
@@ -159,7 +164,8 @@ class Bridge final : public cluster::ExternalService {
     cluster::SessionId closed_last_ = 0;
     std::size_t blocks_stored_ = 0;
     bool is_commanded_ = false;
-    bool is_snapshot_empty_ = false;  // the last one that was loaded or has counted
+    bool is_snapshot_empty_ = false;    // the last one that was loaded or has counted
+    bool may_have_lost_state_ = false;  // The member has loaded an empty snapshot that nobody had commanded.
     std::string snapshot_failure_;
 };
 
@@ -418,7 +424,7 @@ std::string Bridge::judge_snapshot(bool has_thrown) {
     if (has_thrown) {
         return "onTakeSnapshot of the Java service has failed: see the container's output";
     }
-    if (!frames_.has_state() && !is_commanded_ && !options_.accepts_empty_snapshots) {
+    if (!frames_.has_state() && !is_commanded_ && !accepts_empty_snapshots()) {
         return "onTakeSnapshot wrote nothing: let it write the service's state, or set container.empty-snapshots for a service without state";
     }
     return {};
@@ -458,6 +464,7 @@ bool Bridge::take_snapshot(SnapshotWriter& writer, std::size_t bytes_wanted) {
 
 Status Bridge::load_snapshot(Bytes record) {
     bool is_valid = false;
+    may_have_lost_state_ = may_lack_state(record, may_have_lost_state_);
     if (const auto head = sbe::Decoder<HeadRecord>::decode(record)) {
         // A wrong setting ends the member, and says nothing against the file.
         check(adopt(head->get<"timeUnit">()));

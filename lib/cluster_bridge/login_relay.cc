@@ -70,7 +70,8 @@ bool LoginRelay::on_answer(Bytes message) {
     if (verdict == LoginVerdict::kAlive || found == open_.end() || found->second.answer) {
         return true;
     }
-    unanswered_until_ = {};
+    decided_at_ = now_;
+    has_decided_ = true;
     Decision& decision = found->second.answer.emplace();
     if (const Bytes bytes = message.subspan(answer->encoded_length()); bytes.size() > kLoginAnswerMax) {
         report(

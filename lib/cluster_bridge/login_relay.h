@@ -32,12 +32,18 @@ class LoginRelay final : public cluster::OutsideAuthenticator {
     [[nodiscard]] Result<int> poll(Instant now);
     [[nodiscard]] bool is_absent() const { return questions_ == nullptr || !questions_->is_connected(); }
     /// The program is absent or hangs, or it has lately left a login undecided and has decided none since.
-    [[nodiscard]] bool is_silent() const { return now_ >= alive_until_ || now_ < unanswered_until_; }
+    [[nodiscard]] bool is_silent() const {
+        return now_ >= alive_until_ || (has_been_late() && !has_decided_);
+    }
+    [[nodiscard]] bool has_been_late() const { return now_ < unanswered_until_; }
 
     std::int64_t next_id() override { return client_.next_correlation_id(); }
     bool ask(std::int64_t id, bool is_response, Bytes credentials) override;
     std::optional<archive::Authenticator::Decision> take(std::int64_t id) override;
-    void on_unanswered() override { unanswered_until_ = now_ + kUnansweredShownFor; }
+    void on_unanswered() override {
+        unanswered_until_ = now_ + kUnansweredShownFor;
+        has_decided_ = now_ - decided_at_ < seconds(1);
+    }
 
   private:
     static constexpr Duration kUnansweredShownFor = seconds(30);
@@ -58,6 +64,8 @@ class LoginRelay final : public cluster::OutsideAuthenticator {
     Instant now_;
     Instant alive_until_;
     Instant unanswered_until_;
+    Instant decided_at_;
+    bool has_decided_ = false;  // since shortly before the last login that was left undecided
 };
 
 }  // namespace fulmar::bridge

@@ -12,7 +12,7 @@ namespace {
 
 /// This key of a logged channel tells later leaders that the session is a tenant's.
 constexpr std::string_view kPeerRoleKey = "peer-role";
-/// This one tells them that its principal is none of the member's logins, whatever their settings are.
+/// This key tells later leaders that an outside authenticator has given the principal, so it has no role.
 constexpr std::string_view kOutsideKey = "outside-login";
 
 std::string_view right_text(Right right) {

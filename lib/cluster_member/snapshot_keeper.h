@@ -72,8 +72,11 @@ class SnapshotKeeper {
     [[nodiscard]] bool is_writing() const { return output_ != nullptr; }
     /// The log has come to a SNAPSHOT action. stores: see ExternalService::stores_snapshot().
     void on_action(std::int64_t position, std::optional<bool> stores = {});
-    /// While this is set, no snapshot replaces any log.
-    void set_newest_empty(bool is_empty) { is_newest_empty_ = is_empty; }
+    /// While the newest snapshot is empty, none replaces any log, unless the service accepts empty ones.
+    void set_emptiness(bool is_newest_empty, bool accepts_empty) {
+        is_newest_empty_ = is_newest_empty && !accepts_empty;
+        accepts_empty_ = accepts_empty;
+    }
     /// Whether a leader should append such an action, for the log has grown by so much.
     [[nodiscard]] bool is_due() const {
         return options_.snapshot_interval > 0 &&
@@ -189,6 +192,7 @@ class SnapshotKeeper {
 
     std::int64_t last_action_;
     bool is_newest_empty_ = false;
+    bool accepts_empty_ = false;
     bool is_wished_ = false;  // to be taken, here
     std::int64_t taken_ = -1;
     std::int64_t action_time_ns_ = 0;

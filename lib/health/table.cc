@@ -58,7 +58,8 @@ constexpr auto kTable = std::to_array<KindRow>({
         "{?own_disk}, because its disk does not finish a write|"
         "{?not_applied}, because it has not applied the committed log yet|"
         "{?apart}, because it differs from a quorum]]",
-        "[[{?not_received}check that UDP passes both ways at the members' ports for the log, which are 2 and "
+        "[[{?throttled}remove the CPU quota that pauses a member, or raise it|"
+        "{?not_received}check that UDP passes both ways at the members' ports for the log, which are 2 and "
         "3 above those in [members]|{?not_acknowledged}check the other members' disks, and that UDP passes "
         "both ways at their ports for the log, which are 2 and 3 above those in [members]|"
         "{?own_disk}check the disk of member {leading}|"
@@ -205,6 +206,9 @@ constexpr auto kTable = std::to_array<KindRow>({
         "FulmarTroubleLasts",
         "{its} Java authenticator does not answer, so no client can log in while this member leads",
         "see the container's output and its threads, and check that its main starts IpcAuthenticator"},
+    {Kind::kLoginsLate, "logins_late", kWarning, kMember, "fulmar_troubles", "FulmarTroubleLasts",
+        "{its} Java authenticator has lately left a login undecided for 3 s, so that client was rejected",
+        "stop the client that floods it with connects, or make the authenticator quicker"},
     {Kind::kServiceWaits, "service_waits", kWarning, kMember, "fulmar_troubles", "FulmarTroubleLasts",
         "{its} Java service waits while [[the client of session {session}|a client]] reads a long answer, so "
         "other clients wait too",
@@ -360,7 +364,7 @@ constexpr auto kTable = std::to_array<KindRow>({
     {Kind::kSlowRecovery, "slow_recovery", kWarning, kApplication, "fulmar_troubles", "FulmarTroubleLasts",
         "[[replica '{replica}' of {it}|{it} has a replica that]] would need [[about {time}|long]] after a restart",
         "<sequencer snapshot {subject}> shortens that once; to keep it short, [[{?no_folder}start the replica with --snapshots, and ]]"
-        "[[{?no_folder}run a second writer|{?alone}run a second writer that keeps up|{?doubted}restart it, since a snapshot was withdrawn|make its snapshots quicker]], or raise `sequencer.recovery-time`"},
+        "[[{?unset}set `sequencer.recovery-time = \"10s\"` and run a standby or a second writer|{?no_folder}run a second writer|{?alone}run a second writer that keeps up|{?doubted}restart it, since a snapshot was withdrawn|make its snapshots quicker]]; a higher `sequencer.recovery-time` accepts it"},
     {Kind::kCanaryDiffers, "canary_differs", kNotice, kApplication, "fulmar_sequencer_canary_differences", "",
         "{it} has a canary that differs", "<sequencer status> says where"},
     {Kind::kNeedsSnapshot, "needs_snapshot", kWarning, kApplication, "fulmar_sequencer_log_needed_bytes",

@@ -47,6 +47,7 @@ enum class Kind : std::uint8_t {
     kNoContainer,
     kContainerThrew,
     kAuthenticatorSilent,
+    kLoginsLate,
     kServiceWaits,
     kSnapshotEmpty,
     kIngressLost,

@@ -266,6 +266,9 @@ Verdict verdict_of(Troubles troubles, const std::optional<Cause>& told) {
         if (is_one_of(each, {Kind::kNoQuorum, Kind::kNoLeader})) {
             root.when("unrouted", std::ranges::any_of(troubles, is_about_routing));
         }
+        if (each.kind == Kind::kNoCommits) {
+            root.when("throttled", std::ranges::count(troubles, Kind::kThrottled, &Trouble::kind) > 0);
+        }
         if (each.kind == Kind::kNoQuorum) {
             root.with("missing", missing)
                 .with("leaderless", leaderless == troubles.end() ? "" : leaderless->subject);

@@ -136,6 +136,22 @@ class State(ContainerTest):
         cluster.start_pairs()
         await_that(lambda: cluster.await_answers() or member.status()['log_begin'] > 0, 'a purge', 60)
 
+    def test_a_service_whose_log_is_already_gone_goes_on_freeing_it(self):
+        """The setting leaves the directories that 0.4.0 left."""
+        def free_log(ends):
+            await_that(lambda: cluster.await_answers() or all(each.status()['log_begin'] > end for each, end in zip(members, ends)),
+                       'a purge on all members', 90)
+        cluster = self.cluster(**{'snapshot-interval': '128k'})
+        members = cluster.members
+        for member in members:
+            (cluster.folder(member) / 'write-nothing').touch()
+        cluster.start_pairs(**{'container.empty-snapshots': True})
+        free_log([0] * 3)
+        cluster.kill_pairs()
+        cluster.start_pairs()
+        free_log([each.status()['log_end'] for each in members])
+        self.await_verdict(cluster, cluster.leader(), 'wrote nothing to the newest snapshot')
+
     def write_empty_sample(self):
         cluster, _ = self.writing_nothing()
         cluster.start_pairs()

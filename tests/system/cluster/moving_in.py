@@ -1,4 +1,5 @@
 """The import of an Aeron Cluster's state, and logins through its authenticator."""
+import copy
 import hashlib
 import json
 import os
@@ -90,6 +91,31 @@ class Import(SystemTest):
         self.assert_not_imported('requests follow the last valid snapshot')
         self.entries = [self.term]
         self.assert_not_imported('no valid snapshot')
+
+    def test_a_leader_that_has_not_noted_the_shutdown_needs_a_witness(self):
+        witness = pathlib.Path(self.scratch, 'witness')
+        witness.mkdir()
+
+        def attempt(entries):
+            (witness / 'recording.log').write_bytes(b''.join(ENTRY.pack(*each) for each in entries))
+            return self.attempt('--witness', witness)
+        seen = copy.deepcopy(self.entries)
+        self.term[3] = -1
+        self.assert_refused(self.attempt(), 1, 'no shutdown has ended', '--witness')
+        self.assert_refused(attempt(self.entries), 1, 'is no witness')
+        later_term = [0, 1, seen[0][3], seen[0][3] + 96, 0, -1, TERM]
+        self.assert_refused(attempt([*seen, later_term]), 1, 'the witness has another')
+        self.assert_refused(attempt(seen[:-2]), 1, 'the witness has another')
+        self.assertEqual(attempt(seen).returncode, 0)
+
+    def test_only_a_leaders_timers_are_trusted(self):
+        self.patch('cluster/cluster-mark.dat', 64, struct.pack('<i', 2))
+        self.assert_not_imported('member 2 was a follower', 'the directories of member 0')
+        (self.old / 'cluster/cluster-mark.dat').unlink()
+        self.assert_not_imported('no cluster-mark.dat', '--any-role')
+        (self.old / 'archive/0-0.rec').unlink()
+        self.assert_refused(self.attempt(), 1, 'no longer shows who has led', '--any-role')
+        self.assertEqual(self.attempt('--any-role').returncode, 0)
 
     def test_what_a_member_cannot_run_is_refused(self):
         self.entries.insert(-2, [*self.service[:5], 1, SNAPSHOT])
@@ -202,6 +228,7 @@ class Logins(SystemTest):
         self.log_in('slow', 'proof').await_line('logged in')
         self.await_principal(member, 'alice:trader')
         self.await_trouble(member, False)
+        self.assertRegex(self.cluster.fulmar(member, 'status').stdout, '^At risk.*left a login undecided')
         await_that(lambda: said(self.cluster.containers[member])['sessions'] == 1, 'only the last session')
 
     def test_wrong_settings_are_refused(self):

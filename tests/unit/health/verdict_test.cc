@@ -153,6 +153,13 @@ TEST_CASE("verdict: a leader without space endangers the service, and the text s
     CHECK(line_of(verdict, {}).find("open gateways still work") != std::string::npos);
 }
 
+TEST_CASE("verdict: a leader that commits nothing under a CPU quota is told to remove that") {
+    const Verdict verdict =
+        verdict_of({Trouble{Kind::kNoCommits}, Trouble{Kind::kThrottled}.with("percent", 99)});
+    CHECK(line_of(verdict, {}).find("remove the CPU quota") != std::string::npos);
+    CHECK(line_of(verdict_of({Trouble{Kind::kNoCommits}}), {}).find("quota") == std::string::npos);
+}
+
 TEST_CASE("verdict: a remedy goes the reader's way to the cluster, if its verb can") {
     using Commands = std::vector<std::string>;
     Reader reader{.dir = "/shm", .options = Commands{"--cluster", "my prod"}};
