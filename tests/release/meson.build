@@ -76,3 +76,7 @@ endif
 test('release languages', isolated, args: files('languages.py'), env: languages_env,
     depends: [fulmard_exe, fulmar_exe, fulmar_archive_exe, fulmar_node_exe, release_tallies, release_programs_exe, release_topics_c],
     suite: ['release', 'patient'], timeout: 600, is_parallel: has_namespaces)
+test('release machine wire', executable('release_machine_wire', 'machine_wire_test.cc', '../../apps/fulmar/site/machine/wire.cc',
+        cpp_args: ['-DMACHINE_ANSWER="' + sixth_samples / 'machine_answer.json' + '"', '-DFULMAR_VERSION="test"'],
+        dependencies: [unit_dep, site_machine_deps], override_options: lightly_optimized, build_by_default: false),
+    suite: 'release')

@@ -69,7 +69,9 @@ Survey survey_files(Machine& machine, const SurveyRequest& request) {
             found.backup_history = machine.history_of_backup(service.data_dir);
         } else if (service.kind == Service::Kind::kMember && request.asks_for_log) {
             found.log = machine.log_in(service.data_dir);
-            found.log.moved_to = installed.moved_dir_of(service.unit);
+            if (std::string moved = installed.moved_dir_of(service.unit); !moved.empty()) {
+                found.log.moved_to = std::move(moved);
+            }
         }
     }
     return found;

@@ -73,11 +73,11 @@ class Machine {
     /// Adds a system user with a group of the same name, unless it exists.
     [[nodiscard]] virtual Status add_user(const std::string& name) = 0;
     [[nodiscard]] virtual UnitState state_of(const std::string& unit) = 0;
-    /// Waits until systemd has done it.
     /// Returns the value that a unit's environment has for a variable, or an empty text.
     [[nodiscard]] virtual std::string variable_of(const std::string& /*unit*/, std::string_view /*name*/) {
         return "";
     }
+    /// Waits until systemd has done it.
     [[nodiscard]] virtual Status control(Control what, const std::string& unit) = 0;
 
     [[nodiscard]] virtual Words resolve(const std::string& name) = 0;

@@ -67,10 +67,10 @@ class Placing {
 
     void plan() {
         for (const auto& [part, target] : hosts_) {
-            if (const std::string& moved = target->found().log.moved_to; !moved.empty()) {
+            if (const auto& moved = target->found().log.moved_to) {
                 plan_.refusals.push_back(fmt::format(
                     "FULMAR_NODE_DIR on {} names {}, where a restore would not put the log: set `dir` in site.toml instead",
-                    target->machine, moved));
+                    target->machine, *moved));
             }
         }
         note_what_is_replaced();

@@ -65,7 +65,8 @@ struct LogFacts {
     std::int64_t term = 0;  ///< the highest that it has promised
     /// The builds that are active at its end, such as bank.v1. Only a restored copy is read for them.
     Words active_builds{};
-    std::string moved_to{};  ///< the other directory that the environment of the member's unit names
+    /// The environment of the member's unit names this other directory.
+    std::optional<std::string> moved_to{};
 };
 
 struct UnitState {
