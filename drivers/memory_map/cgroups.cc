@@ -28,7 +28,25 @@ std::int64_t leading_number(std::string_view text) {
 /// Takes a file whose lines are `key number`.
 std::int64_t keyed_number(const std::string& text, const std::string& key) {
     const std::size_t at = ("\n" + text).find("\n" + key + " ");
-    return at == std::string::npos ? 0 : leading_number(std::string_view(text).substr(at + key.size() + 1));
+    const std::size_t digits = at == std::string::npos ? at : text.find_first_not_of(' ', at + key.size());
+    return digits == std::string::npos ? 0 : leading_number(std::string_view(text).substr(digits));
+}
+
+/// Returns how much more a group may move to swap, if the machine has so much.
+std::int64_t swap_allowed(const std::filesystem::path& folder) {
+    const auto number_in = [&folder](const char* file) { return leading_number(kernel_text(folder / file)); };
+    if (const std::string most = kernel_text(folder / "memory.swap.max"); !most.empty()) {
+        return most.starts_with("max") ? INT64_MAX : leading_number(most) - number_in("memory.swap.current");
+    }
+    // Version 1 limits the sum of memory and swap.
+    const std::int64_t both = number_in("memory.memsw.limit_in_bytes");
+    if (kernel_text(folder / "memory.swappiness").starts_with('0')) {
+        return 0;
+    }
+    return both <= 0 || both >= kNoMemoryLimitFrom
+               ? INT64_MAX
+               : both - number_in("memory.limit_in_bytes") -
+                     (number_in("memory.memsw.usage_in_bytes") - number_in("memory.usage_in_bytes"));
 }
 
 }  // namespace
@@ -84,7 +102,8 @@ std::vector<ProcessorQuota> Cgroups::processor_quotas() const {
 
 std::optional<MemoryRoom> Cgroups::memory_room() const {
     std::optional<MemoryRoom> least;
-    for (const auto& [name, folder] : groups("memory")) {
+    const std::vector<Group> all = groups("memory");
+    for (const auto& [name, folder] : all) {
         const std::string most = kernel_text(folder / "memory.max");
         const bool is_old = most.empty();
         const std::int64_t limit =
@@ -104,6 +123,13 @@ std::optional<MemoryRoom> Cgroups::memory_room() const {
         if (!least || room < least->room) {
             least = MemoryRoom{name, limit, room};
         }
+    }
+    if (least && !kernel_text(root_ / "proc/sys/vm/swappiness").starts_with('0')) {
+        std::int64_t swap = keyed_number(kernel_text(root_ / "proc/meminfo"), "SwapFree:") * 1024;
+        for (const Group& each : all) {
+            swap = swap > 0 ? std::clamp<std::int64_t>(swap_allowed(each.folder), 0, swap) : 0;
+        }
+        least->room += swap;
     }
     return least;
 }

@@ -23,7 +23,8 @@ struct ProcessorQuota {
 struct MemoryRoom {
     std::string group;
     std::int64_t limit = 0;
-    /// Shared memory may still take this much. Cached files count as free. A reserve for heaps is left out.
+    /// Shared memory may still take this much. Cached files and usable swap count as free. A reserve for
+    /// heaps is left out.
     std::int64_t room = 0;
 };
 

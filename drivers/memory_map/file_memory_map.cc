@@ -314,6 +314,13 @@ Status FileMemoryMap::remove_directory(const std::string& path) {
 
 std::int64_t FileMemoryMap::usable_space(const std::string& path) {
     struct statfs facts {};
+    const bool is_charged = ::statfs(nearest_existing(path).c_str(), &facts) == 0 &&
+                            describe(facts).in_memory && !describe(facts).hugetlb;
+    return std::min(space_to_grow(path), is_charged ? cgroup_room() : INT64_MAX);
+}
+
+std::int64_t FileMemoryMap::space_to_grow(const std::string& path) {
+    struct statfs facts {};
     if (::statfs(nearest_existing(path).c_str(), &facts) != 0) {
         return 0;
     }
@@ -324,9 +331,7 @@ std::int64_t FileMemoryMap::usable_space(const std::string& path) {
         const auto pool = free_huge_pages(fs.block_bytes);
         return (facts.f_blocks == 0 || blocks > pool ? pool : blocks) * fs.block_bytes;
     }
-    const auto room =
-        blocks * static_cast<std::int64_t>(facts.f_frsize == 0 ? facts.f_bsize : facts.f_frsize);
-    return fs.in_memory ? std::min(room, cgroup_room()) : room;
+    return blocks * static_cast<std::int64_t>(facts.f_frsize == 0 ? facts.f_bsize : facts.f_frsize);
 }
 
 /// The directory itself is locked, so no file tells of it, and whoever deletes the directory makes a new one.

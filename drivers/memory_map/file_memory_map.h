@@ -38,6 +38,7 @@ class FileMemoryMap final : public port::MemoryMap {
     [[nodiscard]] Status make_directory(const std::string& path) override;
     [[nodiscard]] Status remove_directory(const std::string& path) override;
     [[nodiscard]] std::int64_t usable_space(const std::string& path) override;
+    [[nodiscard]] std::int64_t space_to_grow(const std::string& path) override;
     [[nodiscard]] Result<std::unique_ptr<port::Mapping>> create_growing(
         const std::string& path, std::int64_t length) override;
     [[nodiscard]] Result<port::DirectoryHold> hold_directory(const std::string& path) override;

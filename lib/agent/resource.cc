@@ -32,7 +32,7 @@ void make_file(port::MemoryMap& memory, ResourceTask& task) {
     // A sparse log with very long terms may never be filled, and waits for its pages if it is.
     constexpr std::int64_t kSparseCheckedMax = std::int64_t{192} << 20;
     const std::int64_t needed = task.first_pages ? std::min(task.length, kSparseCheckedMax) : task.length;
-    if (task.check_space && usable < needed) {
+    if (task.check_space && (task.first_pages ? memory.space_to_grow(task.path) : usable) < needed) {
         task.error = Error{ErrorCode::kStorageSpace, "insufficient space for " + task.path};
         return;
     }

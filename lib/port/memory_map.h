@@ -51,7 +51,7 @@ class LifeSigns {
 };
 
 /// May block; called from the resource agent or at start-up, never on a data path.
-/// threads: create, remove and usable_space: any; all else: one at a time.
+/// threads: create, remove and both questions about space: any; all else: one at a time.
 class MemoryMap {
   public:
     virtual ~MemoryMap() = default;
@@ -70,6 +70,8 @@ class MemoryMap {
     [[nodiscard]] virtual Status remove_directory(const std::string& path) = 0;
     /// Free space of the file system that holds `path`.  units: bytes
     [[nodiscard]] virtual std::int64_t usable_space(const std::string& path) = 0;
+    /// The same without any memory limit. Mapping::reserve keeps a growing file within that limit.
+    [[nodiscard]] virtual std::int64_t space_to_grow(const std::string& path) { return usable_space(path); }
 
     /// As create, but no space is taken before Mapping::reserve. Until then nobody may touch the bytes: where
     /// the file system is full, that ends a process by SIGBUS.

@@ -89,6 +89,16 @@ class Limits(Daemons):
         await_that(are_answered, 'the other streams', 30, driver)
         self.assertEqual(driver.stop(), 0, driver.output())
 
+    def test_a_sparse_stream_opens_although_it_could_not_be_filled(self):
+        driver = self.limited_driver()
+        self.publish('aeron:ipc?term-length=32m|sparse=false')
+        await_that(lambda: any(label.startswith('pub-lmt') for *_, label in Cnc(self.dir).counters()), 'the first stream')
+        where = ['--dir', self.dir, '--channel', 'aeron:ipc?term-length=64m|sparse=true', '--stream', 7]
+        reader = self.start([FULMAR, 'sub', *where])
+        self.start([FULMAR, 'pub', *where], stdin=subprocess.PIPE).send('light\n')
+        reader.await_line('light')
+        self.assertEqual(driver.stop(), 0, driver.output())
+
     def test_sparse_streams_stop_growing_at_a_memory_limit(self):
         driver = self.limited_driver()
         channel = 'aeron:ipc?term-length=32m|sparse=true'

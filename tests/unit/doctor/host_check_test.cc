@@ -150,6 +150,30 @@ TEST_CASE("cgroups: version 1 has a huge number for no memory limit, and totals 
     CHECK(host.cgroups().memory_room().value().room == 8000 - 4500 - 1000);
 }
 
+TEST_CASE("cgroups: swap counts as room, as far as the groups may use it") {
+    const StandInHost host;
+    const auto room = [&host] { return host.cgroups().memory_room().value().room; };
+    host.write("proc/meminfo", "MemFree:   9 kB\nSwapFree:       4 kB\n");
+    SUBCASE("version 2") {
+        host.write("proc/7/cgroup", "0::/pods/member\n");
+        host.write("sys/fs/cgroup/pods/member/memory.max", "8000\n");
+        host.write("sys/fs/cgroup/pods/member/memory.swap.max", "max\n");
+        CHECK(room() == 7000 + 4096);
+        host.write("sys/fs/cgroup/pods/memory.swap.max", "300\n");
+        host.write("sys/fs/cgroup/pods/memory.swap.current", "100\n");
+    }
+    SUBCASE("version 1") {
+        host.write("proc/7/cgroup", "4:memory:/\n");
+        host.write("sys/fs/cgroup/memory/memory.limit_in_bytes", "8000\n");
+        CHECK(room() == 7000 + 4096);
+        host.write("sys/fs/cgroup/memory/memory.memsw.limit_in_bytes", "8300\n");
+        host.write("sys/fs/cgroup/memory/memory.memsw.usage_in_bytes", "100\n");
+    }
+    CHECK(room() == 7000 + 200);
+    host.write("proc/sys/vm/swappiness", "0\n");
+    CHECK(room() == 7000);
+}
+
 TEST_CASE("cgroups: throttling shows while it lasts, and a short or an old one does not") {
     const StandInHost host;
     host.write("proc/7/cgroup", "0::/member\n");
