@@ -1,6 +1,7 @@
 // fulmar archive repair: mends damaged blocks of a recording from another copy of it, and makes segments that
 // are gone again.
 #include <algorithm>
+#include <filesystem>
 #include <fmt/format.h>
 #include <memory>
 #include <nlohmann/json.hpp>
@@ -15,6 +16,7 @@
 #include "archive/segment_check.h"
 #include "archive/segment_rebuild.h"
 #include "archive/segment_repair.h"
+#include "backup/new_file.h"
 #include "drivers/archive_runtime/directory_lock.h"
 #include "drivers/flags/number_flags.h"
 
@@ -173,12 +175,28 @@ bool rebuild_segment(ArchiveStorage& storage, ArchiveStorage& other, const Repai
     return false;
 }
 
+/// A repair then makes the checksums again, where the other copy has the same bytes.
+Status add_empty_sidecar(
+    ArchiveStorage& storage, const RepairOptions& options, const Copy& copy, std::int64_t base) {
+    const std::string name = archive::sidecar_name(copy.recording.id, base);
+    if (std::error_code unknown; std::filesystem::exists(options.dir + "/" + name, unknown) || unknown) {
+        return Done{};
+    }
+    std::vector<std::byte> slots(archive::sidecar_length(copy.shape.segment_length));
+    archive::write_sidecar_header(slots.data(), base, copy.shape.segment_length);
+    backup::NewFile file(storage.hub(), name + ".new", slots.size(), backup::NewFile::IfExists::kReplace);
+    file.complete(name, slots);
+    storage.run(file);
+    return file.error() ? Status(Unexpected{*file.error()}) : Done{};
+}
+
 Status repair_segment(ArchiveStorage& storage, ArchiveStorage& other, const RepairOptions& options,
     const Copy& copy, archive::GoodBytes& good, std::int64_t base, Outcome& outcome) {
     const auto subject = subject_of(copy, options, base, end_of(storage, copy, base));
     if (subject.from >= subject.until) {
         return Done{};
     }
+    FULMAR_TRY_VOID(add_empty_sidecar(storage, options, copy, base));
     SegmentRepair repair(storage.hub(), subject, good);
     storage.run(repair, &other);
     if (repair.error()) {

@@ -268,10 +268,12 @@ void Replays::note_unchecked(const Replay& replay) {
     const std::string why = "recording " + std::to_string(id) + " is " + std::string(kDamageBegin) + "from " +
                             std::to_string(from) +
                             ": it has lost checksums, so its topic's readers get unchecked messages";
+    context_.unchecked.insert(id);
     context_.damaged.emplace(
         id, DamagedRecording{.id = id, .begin = from, .why = why, .may_be_extended = true});
     context_.report(ErrorCode::kGeneric,
-        why + "; restore its .crc files from a copy, or set require-checksums to give them a gap");
+        why +
+            "; restore its .crc files from a copy and restart the archive, or set require-checksums to give them a gap");
 }
 
 void Replays::begin(Replay& replay) {

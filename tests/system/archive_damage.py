@@ -137,6 +137,9 @@ class ArchiveDamage(ArchiveTest):
         os.remove(f'{self.scratch}/archive/0-0.crc')
         self.assertEqual(self.verb('replay', '--topic', 't').stdout, numbers(1, 30))
         self.assertIn('has lost checksums', self.lines('list')[0]['damage'])
+        self.flip('0-0.rec', 10 * FRAME + 8)
+        self.verb('replay', '--topic', 't', status=1)
+        self.assertIn(f'damaged from {10 * FRAME} to', self.lines('list')[0]['damage'])
 
     def test_what_was_damaged_while_no_archive_ran_is_named_by_the_list(self):
         archive = self.archive()

@@ -171,6 +171,15 @@ class ArchiveDirectory(SystemTest):
         remaining = json_lines(process.stdout)[-1]['remaining']
         self.assertEqual([(damage['begin'], damage['end']) for damage in remaining], [(0, 416)])
 
+    def test_repair_makes_checksums_that_are_gone(self):
+        good = os.path.join(self.scratch, 'good')
+        shutil.copytree(self.archive, good)
+        process = run([FULMAR, 'archive', 'repair', '--json', '--archive-dir', self.archive, '0', '--copy', good])
+        self.assertEqual((process.returncode, json_lines(process.stdout)[-1]['repaired_checksums']), (0, 1), process.output())
+        self.assertTrue(self.lines('verify')[-1]['pass'])
+        self.patch('0-0.rec', 2048 + 77, b'\xfe')
+        self.lines('verify', status=1)
+
     def test_repair_makes_a_segment_that_is_gone(self):
         self.add_sidecar()
         good = os.path.join(self.scratch, 'good')
