@@ -73,26 +73,31 @@ Result<AeronSnapshot> find_snapshot(Bytes recording_log, const std::optional<Aer
         return fail(ErrorCode::kGeneric,
             "no shutdown has ended this member's last term, so it may lack later requests: if it has led ClusterTool's shutdown, give a follower's clusterDir as --witness");
     }
-    const std::int64_t log_end = witness && term->position < 0 ? witness->log_end : term->position;
     const auto module = std::ranges::find_if(entries.rbegin(), entries.rend(),
         [](const LogEntry& each) { return each.type == kSnapshotEntry && each.service == kModuleId; });
-    if (module == entries.rend() || module->position <= 0 || module->position > log_end || module->term < 0) {
+    if (module == entries.rend() || module->position <= 0 ||
+        (term->position >= 0 && module->position > term->position) || module->term < 0) {
         return refuse_log("this member has no valid snapshot");
     }
     AeronSnapshot found{.position = module->position,
         .term = module->term,
+        .term_begin = module->term_begin,
         .time = module->time,
         .of_module = module->recording,
         .of_log = term->recording,
         .last_term = term->term,
-        .last_term_begin = term->term_begin,
-        .log_end = log_end};
+        .log_end = witness && term->position < 0 ? witness->log_end : term->position};
     const auto end_of = [](const AeronSnapshot& each) {
         return std::tuple(each.position, each.time, each.last_term, each.log_end);
     };
     if (witness && end_of(*witness) != end_of(found)) {
-        return refuse_log(
-            "the witness has another last snapshot or term, so one of them has missed the shutdown");
+        const auto told = [](const AeronSnapshot& each) {
+            return "position " + std::to_string(each.position) + " and time " + std::to_string(each.time) +
+                   ", and the last term " + std::to_string(each.last_term);
+        };
+        return fail(ErrorCode::kGeneric,
+            "it has its last snapshot at " + told(found) + ", but the witness at " + told(*witness) +
+                ": give the leader and a follower of this cluster's last shutdown");
     }
     for (const LogEntry& each : entries) {
         const bool is_part = each.type == kSnapshotEntry && each.position == found.position;

@@ -20,13 +20,13 @@ inline constexpr const char* kImportAnother = "import another member's directori
 struct AeronSnapshot {
     std::int64_t position = 0;
     std::int64_t term = 0;
+    std::int64_t term_begin = 0;
     std::int64_t time = 0;  ///< in the cluster's unit
     // The ids of the recordings.
     std::int64_t of_module = -1;
     std::int64_t of_service = -1;
     std::int64_t of_log = -1;
     std::int64_t last_term = 0;
-    std::int64_t last_term_begin = 0;
     std::int64_t log_end = -1;  ///< where the shutdown has ended the log
 };
 

@@ -56,6 +56,8 @@ def import_member(bench, member, *more):
 
 
 def write_sample(bench, leader, state, path):
+    need(leader == 0 and 'no shutdown has ended' not in import_member(bench, leader).stderr,
+         'the sample needs member 0 as a leader that has noted the shutdown: run it again')
     pathlib.Path(bench.scratch, 'state.json').write_text(json.dumps(state))
     with tarfile.open(path, 'w:xz') as sample:
         for name, source in ('cluster', f'cluster-{leader}'), ('archive', f'archive-{leader}'), ('state.json', 'state.json'):

@@ -6,7 +6,9 @@
 #include "apps/fulmar/archive_storage.h"
 #include "apps/fulmar/work_progress.h"
 #include "archive/checksum.h"
+#include "archive/mark_file.h"
 #include "archive/segment_check.h"
+#include "archive_server/mark_file.h"
 #include "cluster/mark_file.h"
 #include "drivers/memory_map/file_memory_map.h"
 
@@ -21,6 +23,7 @@ constexpr std::int64_t kAeronMarkLivesMs = 10'000;
 struct AeronMark {
     std::int32_t member = 0;
     std::int64_t active_ms = 0;
+    std::string driver_dir;
 };
 
 /// The file may be elsewhere or of an older layout.
@@ -31,7 +34,22 @@ std::optional<AeronMark> mark_in(const std::string& cluster_dir) {
     if (!header) {
         return std::nullopt;
     }
-    return AeronMark{header->get<"memberId">(), header->get<"activityTimestamp">()};
+    return AeronMark{header->get<"memberId">(), header->get<"activityTimestamp">(),
+        std::string(header->data<"aeronDirectory">())};
+}
+
+/// A consensus module shares its driver with its archive. Nothing else ties their directories together.
+Status check_one_member(const AeronDirectories& dirs) {
+    const auto mark = mark_in(dirs.cluster);
+    const auto file = drivers::FileMemoryMap().open(dirs.archive + "/" + archive::kMarkFileName, false);
+    const auto header =
+        sbe::Decoder<archive::MarkFileHeader>::decode(file ? (*file)->bytes() : bridge::Bytes());
+    if (mark && header && !dirs.takes_any_role && mark->driver_dir != header->data<"aeronDirectory">()) {
+        return fail(ErrorCode::kGeneric,
+            "its member has used another media driver than the archive in " + dirs.archive +
+                ": give both directories of one member, or add --any-role if these are");
+    }
+    return Done{};
 }
 
 /// Without a mark file, only the open term shows that the member runs.
@@ -55,10 +73,18 @@ Result<bridge::AeronSnapshot> witnessed_snapshot(const AeronDirectories& dirs) {
     if (!dirs.witness.empty()) {
         const auto seen = snapshot_in(dirs.witness, "--witness", {});
         if (!seen) {
-            return fail(ErrorCode::kGeneric, dirs.witness + " is no witness: " + seen.error().message);
+            const std::string& why = seen.error().message;
+            return fail(ErrorCode::kGeneric,
+                dirs.witness + " is no witness, since " + why.substr(0, why.rfind(':')) +
+                    ": give the clusterDir of a follower that has taken part in the shutdown");
+        }
+        const auto own = mark_in(dirs.cluster);
+        if (const auto other = mark_in(dirs.witness); own && other && own->member == other->member) {
+            return fail(ErrorCode::kGeneric, "the witness is the same member: give a follower's clusterDir");
         }
         witness = *seen;
     }
+    FULMAR_TRY_VOID(check_one_member(dirs));
     return snapshot_in(dirs.cluster, "--cluster-dir", witness);
 }
 
@@ -114,12 +140,12 @@ class AeronRecordings {
         return state_.end();
     }
 
-    /// Returns nothing if the log no longer has the first event of its last term.
+    /// Returns who has led when the snapshot was taken, unless the log no longer has that term's first event.
     [[nodiscard]] std::optional<std::int32_t> leader_of(const bridge::AeronSnapshot& snapshot) const {
         const std::size_t index = directory_.catalog().find(snapshot.of_log);
         const archive::Recording log = directory_.catalog().at(index);
         const auto shape = archive::SegmentShape::of(log);
-        std::int64_t position = snapshot.last_term_begin;
+        std::int64_t position = snapshot.term_begin;
         if (!shape || position < log.start_position || position % wire::kFrameAlignment != 0) {
             return std::nullopt;
         }
@@ -134,7 +160,7 @@ class AeronRecordings {
             }
             const auto event =
                 sbe::Decoder<cluster::NewLeadershipTermEvent>::decode((*mapping)->bytes().subspan(offset));
-            if (event && event->get<"leadershipTermId">() == snapshot.last_term) {
+            if (event && event->get<"leadershipTermId">() == snapshot.term) {
                 return event->get<"leaderMemberId">();
             }
             position += shape->term_length - position % shape->term_length;
@@ -230,10 +256,11 @@ Result<AeronMember> read_aeron_member(const AeronDirectories& dirs) {
         recordings.read(AeronPart::kService, found->of_service)));
     FULMAR_TRY_VOID(named("the log", found->of_log,
         recordings.read(AeronPart::kLog, found->of_log, found->position, found->log_end)));
-    if (const Status led = check_role(dirs.cluster, recordings.leader_of(*found));
-        !led && !dirs.takes_any_role) {
+    const Status led = check_role(dirs.cluster, recordings.leader_of(*found));
+    if (!led && !dirs.takes_any_role) {
         return refuse(led.error());
     }
+    member.has_led = led.has_value();
     return member;
 }
 

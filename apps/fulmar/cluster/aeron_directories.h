@@ -19,6 +19,7 @@ struct AeronDirectories {
 struct AeronMember {
     bridge::AeronSnapshot snapshot;
     std::unique_ptr<bridge::AeronState> state;
+    bool has_led = false;  ///< It is known to have led when it took the snapshot.
 };
 
 /// errors: the member runs or was not the leader, its last snapshot is not all of its state, or a file is

@@ -174,7 +174,8 @@ bool is_inside(const std::string& inner, const std::string& outer) {
 }
 
 Status write_import(const ImportOptions& options, AeronMember member) {
-    if (is_inside(options.dir, options.old.cluster) || is_inside(options.dir, options.old.archive)) {
+    if (is_inside(options.dir, options.old.cluster) || is_inside(options.dir, options.old.archive) ||
+        (!options.old.witness.empty() && is_inside(options.dir, options.old.witness))) {
         return fail(ErrorCode::kGeneric,
             "it is inside an old directory, which must stay as it is: give another --dir");
     }
@@ -201,6 +202,7 @@ Status import_member(const ImportOptions& options) {
     const std::int64_t position = member.snapshot.position;
     const std::int64_t length = member.state->frames().length();
     const bool has_state = member.state->frames().has_state();
+    const bool has_led = member.has_led;
     if (const Status written = write_import(options, std::move(member)); !written) {
         return fail(
             written.error().code, "cannot import into " + options.dir + ": " + written.error().message);
@@ -209,6 +211,11 @@ Status import_member(const ImportOptions& options) {
         (void)report(kImportVerb,
             {ErrorCode::kGeneric,
                 "warning: onTakeSnapshot wrote nothing, so the service starts without state: if it has none, set container.empty-snapshots = true"});
+    }
+    if (!has_led) {
+        (void)report(kImportVerb,
+            {ErrorCode::kGeneric,
+                "warning: this member is not known to have led, so a timer that the service has moved or cancelled may fire twice or never"});
     }
     const std::string next =
         fmt::format("fulmar backup restore {} --to end --member 0=DIR0 --member 1=DIR1 --member 2=DIR2",
@@ -223,10 +230,14 @@ Status import_member(const ImportOptions& options) {
     }
     fmt::print(
         "imported the state at position {} of {}: {}, {}, {} of the service, and {} to end\n"
-        "Check that this is the time of the last shutdown. Next:\n  {}\n",
+        "{}Next:\n  {}\n",
         position, base::utc_text(facts.time_ns), base::size_text(static_cast<std::uint64_t>(length)),
         base::count_text(facts.timers, "timer"), base::count_text(facts.messages, "pending message"),
-        base::count_text(facts.sessions, "session"), next);
+        base::count_text(facts.sessions, "session"),
+        options.old.witness.empty()
+            ? "Without --witness, you must check that no member has run since that time. "
+            : "",
+        next);
     return Done{};
 }
 
