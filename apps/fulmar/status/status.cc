@@ -52,7 +52,15 @@ std::string why_not_whole(const MemberStatus& status) {
     constexpr std::array kMissing{kUnreachable, kLostDisk, kRestarted, kCatchingUp, kMemberBehind};
     const health::Troubles troubles = troubles_in(status);
     const auto missing = std::ranges::find_first_of(troubles, kMissing, {}, &health::Trouble::kind);
-    return missing == troubles.end() ? "" : "member " + missing->subject + " is missing or has not caught up";
+    std::string id = missing == troubles.end() ? "" : missing->subject;
+    // A new leader gives the others some time before they count as missing.
+    const bool leads = status->get<"leaderId">() == status->get<"memberId">();
+    for (const auto member : status->group<"members">()) {
+        if (id.empty() && leads && member.get<"isVoter">() != 0 && member.get<"acknowledged">() < 0) {
+            id = std::to_string(member.get<"id">());
+        }
+    }
+    return id.empty() ? "" : "member " + id + " is missing or has not caught up";
 }
 
 std::string why_not_live(const LiveWish& wish, const std::optional<OrderStatus>& order) {
