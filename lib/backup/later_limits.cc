@@ -62,9 +62,10 @@ std::vector<std::string> LaterLimits::warnings() const {
         if (!names.second.empty()) {
             options.insert(options.end(), {"--to", names.second});
         }
-        lines.push_back("a limit on '" + base::printable(names.first) + "'" +
-                        " was given after the cut, and is dropped: give it again with " +
-                        config::advised({"sequencer limit", {names.first}, std::move(options)}));
+        lines.push_back(
+            "a limit on '" + base::printable(names.first) + "'" +
+            " was given after the cut, and is dropped: when that gateway has opened, or at once for a tenant, give it again with " +
+            config::advised({"sequencer limit", {names.first}, std::move(options)}));
     }
     for (const auto& [names, rate] : at_cut_) {
         if (!at_end_.contains(names)) {

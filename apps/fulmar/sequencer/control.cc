@@ -346,7 +346,7 @@ Run add_sequencer_limit(CLI::App& sequencer) {
     verb->footer(
         "Messages beyond the rate wait in their gateway, which refuses requests that would be answered too late.\n"
         "All gateways under the name share the rate. The limit is in the log, so it outlasts new openings,\n"
-        "elections and restarts. It may be given before the name has opened. `fulmar status` lists the limits.");
+        "elections and restarts. A tenant may get it before it has opened. `fulmar status` lists the limits.");
     return run_control(std::move(options), ControlVerb::kLimit, "limit");
 }
 

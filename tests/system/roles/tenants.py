@@ -107,7 +107,7 @@ class Tenants(RolesTest):
 
         self.assertEqual(run([FULMAR, 'sequencer', 'limit', 'acme', '--rate', 1000, '--dir', member.driver_dir]).returncode, 0)
         self.await_answers(gateway)
-        for name, status, text in ('later', 0, 'the limit is stored'), ('acme.typo', 1, 'no gateway or tenant'):
+        for name, status, text in [('later', 0, 'the limit is stored')] * 2 + [('acme.typo', 1, 'no gateway or tenant')]:
             limited = run([FULMAR, 'sequencer', 'limit', name, '--rate', 0, '--dir', member.driver_dir])
             self.assertEqual((limited.returncode, text in limited.output()), (status, True), limited.output())
         shut_out = self.client(self.sealed_driver('later.tenant'), FULMAR, 'send', '1')

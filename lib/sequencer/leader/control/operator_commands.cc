@@ -151,24 +151,26 @@ std::optional<Status> OperatorCommands::limit(const ControlCommand& wanted, std:
     const Claims::Limits& limits = retention_.claims().limits();
     const auto is_covered = [&](const SourceState& each) { return GatewayLimits::covers(wanted.name, each); };
     const auto is_of_name = [&](const auto& each) { return each.first.first == wanted.name; };
+    const bool has_opened = std::ranges::any_of(leader_.applied().sources(), is_covered);
+    const bool has_tenants = member_.options.link_mode == layout::LinkMode::kRequire;
+    const std::string unknown = "no gateway or tenant has opened as " + quote(wanted.name) +
+                                ": `fulmar sequencer status` lists the names" +
+                                (has_tenants ? ", and a tenant's is its prefix without the dot" : "");
+    warning = has_opened || wanted.rate == kNoLimit ? "" : "the limit is stored, but so far " + unknown;
     if (!limits.contains({wanted.name, wanted.application})) {
         const SourceState* application = leader_.applied().find(wanted.application);
-        if (std::ranges::none_of(leader_.applied().sources(), is_covered)) {
-            const std::string unknown =
-                "no gateway or tenant has opened as " + quote(wanted.name) +
-                ": `fulmar sequencer status` lists the names, and a tenant's is its prefix without the dot";
+        if (!has_opened) {
             if (leader_.applied().find(wanted.name) != nullptr) {
                 return fail(ErrorCode::kGeneric,
                     quote(wanted.name) +
                         " is an application, and limits are on gateways: name a gateway, and give the application with --to");
             }
             // A tenant must be confined before it gets its key. Any other unknown name is a mistake.
-            const bool may_be_tenant = member_.options.link_mode == layout::LinkMode::kRequire &&
-                                       !wanted.name.empty() && wanted.name.find('.') == std::string::npos;
+            const bool may_be_tenant =
+                has_tenants && !wanted.name.empty() && wanted.name.find('.') == std::string::npos;
             if (!may_be_tenant || (wanted.rate == kNoLimit && std::ranges::none_of(limits, is_of_name))) {
                 return fail(ErrorCode::kGeneric, unknown);
             }
-            warning = "the limit is stored, but so far " + unknown;
         }
         if (!wanted.application.empty() &&
             (application == nullptr || application->kind != SourceKind::kGroup)) {
