@@ -1,11 +1,11 @@
 // Checks a member's settings against each other, and derives those that follow from them.
 #include <algorithm>
-#include <array>
 
 #include "agent/driver_options.h"
 #include "apps/fulmar-node/settings.h"
 #include "cluster_member/membership/member_addresses.h"
 #include "config/text.h"
+#include "drivers/driver_runtime/media_driver.h"
 #include "drivers/memory_map/user_path.h"
 
 namespace fulmar::noded {
@@ -16,7 +16,7 @@ using cluster::MemberOptions;
 using cluster::TimeUnit;
 using drivers::NodeOptions;
 
-constexpr int kFeedBehind = 4;  // the ingress
+constexpr int kFeedBehind = 4;  // ports after the ingress
 
 /// A sequencer's readers are clients: they find its feed four ports after the ingress.
 void set_feeds(MemberOptions& member) {
@@ -111,14 +111,16 @@ Status check_container(const config::SettingsLoader& loader, const NodeOptions& 
 
 /// The driver gives a silent container up, which ends the member. It must wait longer than an election does.
 void spare_container(NodeOptions& options) {
-    static constexpr std::array kKeys{"client-liveness", "client.liveness", "unblock"};
     const Duration liveness = options.member.election_timeout * 2;
-    std::vector<std::string>& settings = options.driver.settings;
-    const bool is_given = std::ranges::any_of(settings, [](const std::string& each) {
-        return std::ranges::any_of(
-            kKeys, [&each](const char* key) { return each.find(key) != std::string::npos; });
-    });
-    if (options.has_container && !is_given && liveness > agent::DriverOptions{}.client_liveness_timeout) {
+    const agent::DriverOptions usual;
+    if (!options.has_container || liveness <= usual.client_liveness_timeout) {
+        return;
+    }
+    // The user's own timeouts stay, also those of the environment.
+    if (const auto given = drivers::settings_of(options.driver);
+        given && given->client_liveness_timeout == usual.client_liveness_timeout &&
+        given->publication_unblock_timeout == usual.publication_unblock_timeout) {
+        std::vector<std::string>& settings = options.driver.settings;
         settings.push_back("client-liveness-timeout=" + std::to_string(liveness.ns) + "ns");
         settings.push_back("publication-unblock-timeout=" + std::to_string(liveness.ns / 2 * 3) + "ns");
     }

@@ -127,17 +127,23 @@ std::set<std::string> snapshot_failures(const MemberStatus& status) {
 
 Status await_snapshot(MemberLine& line, const MemberStatus& before, Instant end) {
     const std::set<std::string> earlier_failures = snapshot_failures(before);
+    std::string new_failure;
     do {
         FULMAR_TRY(status, line.status());
         if (status->get<"snapshotPosition">() > before->get<"commitPosition">()) {
             return Done{};
         }
         for (const std::string& failure : snapshot_failures(status)) {
-            if (!earlier_failures.contains(failure)) {
-                return fail(ErrorCode::kGeneric, "at least one member could not take it: " + failure);
+            if (new_failure.empty() && !earlier_failures.contains(failure)) {
+                new_failure = failure;
+                end =
+                    earlier(end, line.now() + seconds(2));  // It may be that of an automatic one just before.
             }
         }
     } while (line.now() < end && wait_seconds(kSnapshotPause_s));
+    if (!new_failure.empty()) {
+        return fail(ErrorCode::kGeneric, "at least one member could not take it: " + new_failure);
+    }
     return fail(ErrorCode::kGeneric, "no new snapshot is stored yet: see " + line.reach().advised("status") +
                                          ", or give a longer --timeout");
 }
@@ -197,13 +203,19 @@ Result<std::int32_t> member_meant(
     return lost.front();
 }
 
-/// Returns what an operator should know after a change of members, as the rest of a line.
+/// Returns what an operator should know after a change of members or a snapshot, as the rest of a line.
 std::string warnings_after(MemberLine& line, OperatorVerb verb, bool is_finished) {
     std::string text;
     if (is_finished && changes_members(verb)) {
         const auto status = line.status();
         const auto even = status ? cluster::even_voters(health_in(*status).voters) : std::nullopt;
         text = even ? "; " + words_for(*even).text : "";
+    }
+    if (is_finished && verb == OperatorVerb::kSnapshot) {
+        const auto status = line.status();
+        const health::Troubles troubles = status ? troubles_in(*status) : health::Troubles();
+        const auto empty = std::ranges::find(troubles, health::Kind::kSnapshotEmpty, &health::Trouble::kind);
+        text = empty != troubles.end() ? "; warning: " + words_for(*empty).text : "";
     }
     if (verb == OperatorVerb::kRemove) {
         text +=

@@ -18,7 +18,7 @@ namespace fulmar::drivers {
 /// Refuses an unknown name and a missing shared object. It runs no code of the object.
 [[nodiscard]] Status check_service(const std::string& name);
 
-/// Returns the text that members compare. An object's folder and its settings may differ between them.
+/// Returns the names that members compare. An object's folder and its settings may differ between them.
 [[nodiscard]] std::vector<std::string> names_of(const std::vector<std::string>& services);
 
 }  // namespace fulmar::drivers

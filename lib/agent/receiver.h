@@ -142,7 +142,7 @@ class Receiver {
     transport::Schedule<transport::Image> images_;
     std::vector<std::pair<transport::Image*, Instant>> at_rest_;  ///< of one duty cycle
     static constexpr int kClientPacketsMax = 64;
-    /// Beside priority, one cycle asks so many unknown senders for their setups. The others send again.
+    /// While a stream has priority, a cycle asks only so many unknown senders for their setups.
     static constexpr int kSetupRequestsMax = 32;
     int setup_requests_left_ = 0;
     Crowd<transport::Image> crowd_{context_.crowd, kClientPacketsMax};

@@ -69,7 +69,7 @@ class Bridge final : public cluster::ExternalService {
             (options_.relays_logins && logins_.is_absent() ? cluster::kAuthenticatorIsAbsent : 0);
     }
     [[nodiscard]] std::optional<bool> stores_snapshot() const override;
-    /// A service whose log an older release has replaced by an empty snapshot goes on as it did there.
+    /// A service whose log is already gone behind an empty snapshot has no more state to lose.
     [[nodiscard]] bool accepts_empty_snapshots() const override {
         return options_.accepts_empty_snapshots || (may_have_lost_state_ && is_snapshot_empty_);
     }
@@ -380,6 +380,7 @@ void Bridge::on(const sbe::Decoder<ServiceAck>& ack, Bytes /*rest*/) {
     }
     snapshot_failure_ = judge_snapshot(ack.get<"relevantId">() < 0);
     is_snapshot_empty_ = snapshot_failure_.empty() ? !frames_.has_state() : is_snapshot_empty_;
+    may_have_lost_state_ = may_have_lost_state_ && is_snapshot_empty_;
     stage_ = Stage::kRecorded;
 }
 
@@ -449,7 +450,9 @@ bool Bridge::take_snapshot(SnapshotWriter& writer, std::size_t bytes_wanted) {
         throw std::runtime_error(std::exchange(snapshot_failure_, {}));
     }
     if (blocks_stored_ < frames_.blocks().size()) {
-        frames_.store(blocks_stored_++, member_.options.time_unit, is_commanded_, writer);
+        // The next start must still see that state may have been lost.
+        frames_.store(
+            blocks_stored_++, member_.options.time_unit, is_commanded_ && !may_have_lost_state_, writer);
         return false;
     }
     for (std::size_t written = 0; written <= bytes_wanted;) {

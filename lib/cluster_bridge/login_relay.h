@@ -33,9 +33,9 @@ class LoginRelay final : public cluster::OutsideAuthenticator {
     [[nodiscard]] bool is_absent() const { return questions_ == nullptr || !questions_->is_connected(); }
     /// The program is absent or hangs, or it has lately left a login undecided and has decided none since.
     [[nodiscard]] bool is_silent() const {
-        return now_ >= alive_until_ || (has_been_late() && !has_decided_);
+        return now_ >= alive_until_ || (now_ < unanswered_until_ && !has_decided_);
     }
-    [[nodiscard]] bool has_been_late() const { return now_ < unanswered_until_; }
+    [[nodiscard]] bool has_been_late() const { return now_ < unanswered_until_ || now_ < dropped_until_; }
 
     std::int64_t next_id() override { return client_.next_correlation_id(); }
     bool ask(std::int64_t id, bool is_response, Bytes credentials) override;
@@ -44,6 +44,7 @@ class LoginRelay final : public cluster::OutsideAuthenticator {
         unanswered_until_ = now_ + kUnansweredShownFor;
         has_decided_ = now_ - decided_at_ < seconds(1);
     }
+    void on_dropped() override { dropped_until_ = now_ + kUnansweredShownFor; }
 
   private:
     static constexpr Duration kUnansweredShownFor = seconds(30);
@@ -64,6 +65,7 @@ class LoginRelay final : public cluster::OutsideAuthenticator {
     Instant now_;
     Instant alive_until_;
     Instant unanswered_until_;
+    Instant dropped_until_;
     Instant decided_at_;
     bool has_decided_ = false;  // since shortly before the last login that was left undecided
 };

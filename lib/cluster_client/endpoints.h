@@ -40,7 +40,7 @@ struct KnownMembers {
     /// Adds a member to `others`, unless it is in use. `listed` is the program's own list, which is in use
     /// while `members` is empty.
     void note(const MemberEndpoint& member, std::string_view listed);
-    /// Does that for each member of `listed`. One that was no member may have replaced all others since.
+    /// Does that for each member of `listed`. One that was removed may have joined again.
     void note_all(std::string_view listed);
     /// Returns the members in use and the others, as endpoints_text() does.
     [[nodiscard]] std::string endpoints(std::string_view listed) const;

@@ -60,7 +60,7 @@ void ClientConnects::on_request(
     if (pending_.size() >= kPendingMax &&
         (queued_.size() >= kQueuedMax ||
             request.data<"encodedCredentials">().size() > kQueuedCredentialsMax)) {
-        return;
+        return note_dropped();
     }
     // One tenant must not take all places.
     const auto is_same_peers = [peer](const auto& each) { return each->owner == peer->name; };
@@ -95,10 +95,17 @@ void ClientConnects::on_request(
     take_queued(now);
 }
 
+void ClientConnects::note_dropped() {
+    if (outside_ != nullptr) {
+        outside_->on_dropped();
+    }
+}
+
 void ClientConnects::take_queued(Instant now) {
     for (; !queued_.empty(); queued_.pop_front()) {
         Pending& next = *queued_.front();
         if (now > next.deadline - kConnectPatience + kQueuedFor) {
+            note_dropped();
             continue;
         }
         if (pending_.size() >= kPendingMax) {

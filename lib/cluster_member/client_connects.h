@@ -101,6 +101,7 @@ class ClientConnects {
 
     /// Opens streams for the oldest queued requests, as far as there is room.
     void take_queued(Instant now);
+    void note_dropped();
     [[nodiscard]] int advance(Pending& pending, Instant now, const Leadership& leadership);
     [[nodiscard]] std::string tenant_refusal(const Pending& pending) const;
     void authenticate(Pending& pending, Instant now);

@@ -22,6 +22,8 @@ class OutsideAuthenticator {
     [[nodiscard]] virtual std::optional<archive::Authenticator::Decision> take(std::int64_t id) = 0;
     /// A client was rejected, because no answer came in time.
     virtual void on_unanswered() = 0;
+    /// A client got no answer, because too many others were logging in.
+    virtual void on_dropped() = 0;
 
   protected:
     ~OutsideAuthenticator() = default;

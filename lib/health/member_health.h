@@ -140,7 +140,7 @@ struct MemberHealth {
     bool is_snapshot_empty = false;
     /// Clients log in through another program, which does not answer.
     bool is_authenticator_silent = false;
-    bool are_logins_late = false;  ///< That program decides some logins, but not all in time.
+    bool are_logins_late = false;  ///< Some logins were not decided in time, although that program answers.
     /// The other members whose addresses this one knows.
     std::vector<PeerHealth> peers;
     int voters = 0;
@@ -415,7 +415,7 @@ inline constexpr auto kHealthFacts = std::to_array<HealthFact>({
         "fulmar_cluster_authenticator_silent", "1 while a member's Java authenticator does not answer.",
         {.trouble = health::Kind::kAuthenticatorSilent}},
     {&MemberHealth::are_logins_late, 7579, "Cluster logins late", "fulmar_cluster_logins_late",
-        "1 for 30 s after a member's Java authenticator has left a login undecided, if it decides others.",
+        "1 for 30 s after a member with a Java authenticator has turned a login away for lack of time or room.",
         {.trouble = health::Kind::kLoginsLate}},
 });
 

@@ -207,7 +207,7 @@ constexpr auto kTable = std::to_array<KindRow>({
         "{its} Java authenticator does not answer, so no client can log in while this member leads",
         "see the container's output and its threads, and check that its main starts IpcAuthenticator"},
     {Kind::kLoginsLate, "logins_late", kWarning, kMember, "fulmar_troubles", "FulmarTroubleLasts",
-        "{its} Java authenticator has lately left a login undecided for 3 s, so that client was rejected",
+        "{it} has lately turned logins away, because too many came at once or its Java authenticator was too slow",
         "stop the client that floods it with connects, or make the authenticator quicker"},
     {Kind::kServiceWaits, "service_waits", kWarning, kMember, "fulmar_troubles", "FulmarTroubleLasts",
         "{its} Java service waits while [[the client of session {session}|a client]] reads a long answer, so "
@@ -364,7 +364,10 @@ constexpr auto kTable = std::to_array<KindRow>({
     {Kind::kSlowRecovery, "slow_recovery", kWarning, kApplication, "fulmar_troubles", "FulmarTroubleLasts",
         "[[replica '{replica}' of {it}|{it} has a replica that]] would need [[about {time}|long]] after a restart",
         "<sequencer snapshot {subject}> shortens that once; to keep it short, [[{?no_folder}start the replica with --snapshots, and ]]"
-        "[[{?unset}set `sequencer.recovery-time = \"10s\"` and run a standby or a second writer|{?no_folder}run a second writer|{?alone}run a second writer that keeps up|{?doubted}restart it, since a snapshot was withdrawn|make its snapshots quicker]]; a higher `sequencer.recovery-time` accepts it"},
+        "[[{?unset}set `sequencer.recovery-time = \"10s\"` and have two writers|{?no_folder}have two writers|"
+        "{?alone}have two writers that keep up|{?doubted}restart it, since a snapshot was withdrawn|"
+        "set `sequencer.recovery-time`, have two writers, and make its snapshots quick]]; "
+        "or accept it with a `sequencer.recovery-time` above a sixth of that time"},
     {Kind::kCanaryDiffers, "canary_differs", kNotice, kApplication, "fulmar_sequencer_canary_differences", "",
         "{it} has a canary that differs", "<sequencer status> says where"},
     {Kind::kNeedsSnapshot, "needs_snapshot", kWarning, kApplication, "fulmar_sequencer_log_needed_bytes",

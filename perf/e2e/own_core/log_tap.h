@@ -20,7 +20,8 @@ struct LogWrites {
     std::int64_t wrong_sums = 0;
     bool drops = false;  ///< Syncs and changes of the log's files complete at once, and do nothing.
     bool has_read_dropped = false;  ///< The member has opened a file whose writes may have been dropped.
-                                    /// If it is set, it gets each block of whole frames.
+
+    /// If it is set, it gets each block of whole frames.
     std::function<void(std::span<const std::byte>)> on_frames;
 };
 

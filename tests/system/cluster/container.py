@@ -122,8 +122,8 @@ class State(ContainerTest):
         requests = cluster.settle()['requests']
         self.restarted(cluster)
         await_that(lambda: cluster.settle()['requests'] >= requests, 'the state from the log')
-        for _ in range(2):
-            cluster.snapshot()
+        self.assertIn('loses all earlier state', cluster.fulmar(member, 'cluster', 'snapshot', '--wait').stdout)
+        cluster.snapshot()
         self.await_verdict(cluster, member, 'wrote nothing to the newest snapshot')
         self.restarted(cluster)
         await_that(lambda: 'wrote nothing to the newest snapshot' in cluster.fulmar(member, 'status').stdout, 'the trouble')
@@ -141,16 +141,40 @@ class State(ContainerTest):
         def free_log(ends):
             await_that(lambda: cluster.await_answers() or all(each.status()['log_begin'] > end for each, end in zip(members, ends)),
                        'a purge on all members', 90)
+
+        def restart():  # The service has state after all, so its own checks would fail.
+            for each in members:
+                each.kill()
+                cluster.containers[each].kill()
+            cluster.start_pairs()
+            cluster.await_whole()
         cluster = self.cluster(**{'snapshot-interval': '128k'})
         members = cluster.members
         for member in members:
             (cluster.folder(member) / 'write-nothing').touch()
         cluster.start_pairs(**{'container.empty-snapshots': True})
         free_log([0] * 3)
-        cluster.kill_pairs()
-        cluster.start_pairs()
+        restart()
+        cluster.snapshot()
+        restart()
         free_log([each.status()['log_end'] for each in members])
         self.await_verdict(cluster, cluster.leader(), 'wrote nothing to the newest snapshot')
+
+    def test_a_member_with_the_whole_log_installs_no_empty_snapshot(self):
+        cluster = self.cluster(**{'snapshot-interval': '128k'})
+        for member in cluster.members:
+            (cluster.folder(member) / 'write-nothing').touch()
+        whole, *others = cluster.members
+        cluster.start_pairs(*others, **{'container.empty-snapshots': True})
+        cluster.start_pairs(whole)
+        cluster.await_answers()
+        cluster.await_whole()
+        cluster.kill_pairs(whole)
+        end = cluster.leader().status()['log_end']
+        await_that(lambda: cluster.await_answers() or all(each.status()['log_begin'] > end for each in others), 'a purge', 90)
+        cluster.start_pairs(whole)
+        self.await_error(whole, 'is not used: the service wrote nothing')
+        self.assertEqual(whole.status()['log_begin'], 0)
 
     def write_empty_sample(self):
         cluster, _ = self.writing_nothing()
@@ -220,6 +244,12 @@ class State(ContainerTest):
         for member in others:
             self.await_error(member, 'is not used: the service wrote nothing')
             self.assertEqual(member.status()['log_begin'], 0)
+
+    def test_a_cluster_is_not_whole_before_its_new_leader_has_heard_from_all(self):
+        cluster = self.serving(**{'election-timeout': '2s'})
+        cluster.kill_pairs(killed := cluster.leader())
+        checked = cluster.fulmar(cluster.leader(besides=killed), 'status', '--whole')
+        self.assertEqual(checked.returncode, 1, checked.output())
 
     def test_the_first_snapshot_can_be_given_up(self):
         cluster = self.serving(1)

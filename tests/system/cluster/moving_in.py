@@ -103,19 +103,29 @@ class Import(SystemTest):
         self.term[3] = -1
         self.assert_refused(self.attempt(), 1, 'no shutdown has ended', '--witness')
         self.assert_refused(attempt(self.entries), 1, 'is no witness')
+        self.assert_refused(attempt([[*seen[0][:3], seen[2][3], *seen[0][4:]], *seen[1:3]]), 1, 'but the witness at')
         later_term = [0, 1, seen[0][3], seen[0][3] + 96, 0, -1, TERM]
-        self.assert_refused(attempt([*seen, later_term]), 1, 'the witness has another')
-        self.assert_refused(attempt(seen[:-2]), 1, 'the witness has another')
+        self.assert_refused(attempt([*seen, later_term]), 1, 'but the witness at')
+        self.assert_refused(attempt(seen[:-2]), 1, 'but the witness at')
+        self.new = witness / 'new'
+        self.assert_refused(attempt(seen), 1, 'inside an old directory')
+        self.new = witness.with_name('new')
         self.assertEqual(attempt(seen).returncode, 0)
 
     def test_only_a_leaders_timers_are_trusted(self):
         self.patch('cluster/cluster-mark.dat', 64, struct.pack('<i', 2))
         self.assert_not_imported('member 2 was a follower', 'the directories of member 0')
+        self.entries.append([0, 1, self.term[3], self.term[3], 0, -1, TERM])  # A later leader has not taken the snapshot.
+        self.assertEqual(self.attempt().returncode, 0)
+        shutil.rmtree(self.new)
+        self.patch('archive/archive-mark.dat', (self.old / 'archive/archive-mark.dat').read_bytes().index(b'driver-0'), b'driver-1')
+        self.assert_not_imported('another media driver', 'both directories of one member')
         (self.old / 'cluster/cluster-mark.dat').unlink()
         self.assert_not_imported('no cluster-mark.dat', '--any-role')
         (self.old / 'archive/0-0.rec').unlink()
         self.assert_refused(self.attempt(), 1, 'no longer shows who has led', '--any-role')
-        self.assertEqual(self.attempt('--any-role').returncode, 0)
+        forced = self.attempt('--any-role')
+        self.assertEqual((forced.returncode, 'may fire twice' in forced.stderr), (0, True), forced.output())
 
     def test_what_a_member_cannot_run_is_refused(self):
         self.entries.insert(-2, [*self.service[:5], 1, SNAPSHOT])
@@ -215,6 +225,8 @@ class Logins(SystemTest):
         cluster = self.serving(1)
         flood = stand_in('flood', cluster.driver.dir, cluster.members[0].address, f'127.0.0.1:{udp_port()}', 300)
         self.start(flood).await_line('challenged 300')
+        self.start([*flood[:-1], 5000])
+        await_that(lambda: 'turned logins away' in cluster.fulmar(cluster.members[0], 'status').stdout, 'the trouble')
 
     def test_silence_rejects_everybody_and_shows(self):
         member = self.serving(1).members[0]
@@ -228,7 +240,7 @@ class Logins(SystemTest):
         self.log_in('slow', 'proof').await_line('logged in')
         self.await_principal(member, 'alice:trader')
         self.await_trouble(member, False)
-        self.assertRegex(self.cluster.fulmar(member, 'status').stdout, '^At risk.*left a login undecided')
+        self.assertRegex(self.cluster.fulmar(member, 'status').stdout, '^At risk.*turned logins away')
         await_that(lambda: said(self.cluster.containers[member])['sessions'] == 1, 'only the last session')
 
     def test_wrong_settings_are_refused(self):
