@@ -129,6 +129,7 @@ void StandIn::read_snapshot(Image& image) {
     while (image.poll(parts, 100) > 0) {
     }
     if (habits_.writes_nothing) {
+        answer_stream_ = 7183;  // Aeron's container would have it from the sessions that it writes itself.
         return;
     }
     // Its own snapshots begin with a position, which is a multiple of 32.
