@@ -58,12 +58,12 @@ void ReplayReader::fail_damaged(std::int64_t begin, std::int64_t end, const std:
 
 void ReplayReader::fail_uncovered(std::int64_t end) {
     const std::string why = sidecar_name(subject_.recording_id, segment_base_) + " lacks their checksums";
-    failure_behind_ =
-        Failure{"positions " + std::to_string(read_position_) + " to " + std::to_string(end) +
-                    " cannot be checked: " + why +
-                    "; restore that file from a copy, or read them unchecked with `fulmar archive replay " +
-                    std::to_string(subject_.recording_id) + "`",
-            Damage{subject_.recording_id, read_position_, end, why}};
+    failure_behind_ = Failure{
+        "positions " + std::to_string(read_position_) + " to " + std::to_string(end) +
+            " cannot be checked: " + why +
+            "; restore that file from a copy and restart the archive, or read them unchecked with `fulmar archive replay " +
+            std::to_string(subject_.recording_id) + "`",
+        Damage{subject_.recording_id, read_position_, end, why}};
 }
 
 bool ReplayReader::is_busy() const {

@@ -92,8 +92,8 @@ Result<AeronSnapshot> find_snapshot(Bytes recording_log, const std::optional<Aer
     };
     if (witness && end_of(*witness) != end_of(found)) {
         const auto told = [](const AeronSnapshot& each) {
-            return "position " + std::to_string(each.position) + " and time " + std::to_string(each.time) +
-                   ", and the last term " + std::to_string(each.last_term);
+            return "position " + std::to_string(each.position) + " and Aeron's timestamp " +
+                   std::to_string(each.time) + ", and the last term " + std::to_string(each.last_term);
         };
         return fail(ErrorCode::kGeneric,
             "it has its last snapshot at " + told(found) + ", but the witness at " + told(*witness) +

@@ -44,10 +44,9 @@ Status check_one_member(const AeronDirectories& dirs) {
     const auto file = drivers::FileMemoryMap().open(dirs.archive + "/" + archive::kMarkFileName, false);
     const auto header =
         sbe::Decoder<archive::MarkFileHeader>::decode(file ? (*file)->bytes() : bridge::Bytes());
-    if (mark && header && !dirs.takes_any_role && mark->driver_dir != header->data<"aeronDirectory">()) {
-        return fail(ErrorCode::kGeneric,
-            "its member has used another media driver than the archive in " + dirs.archive +
-                ": give both directories of one member, or add --any-role if these are");
+    if (mark && header && mark->driver_dir != header->data<"aeronDirectory">()) {
+        return fail(ErrorCode::kGeneric, "its member has used another media driver than the archive in " +
+                                             dirs.archive + ": give both directories of one member");
     }
     return Done{};
 }
@@ -75,16 +74,16 @@ Result<bridge::AeronSnapshot> witnessed_snapshot(const AeronDirectories& dirs) {
         if (!seen) {
             const std::string& why = seen.error().message;
             return fail(ErrorCode::kGeneric,
-                dirs.witness + " is no witness, since " + why.substr(0, why.rfind(':')) +
-                    ": give the clusterDir of a follower that has taken part in the shutdown");
+                dirs.witness + " is no witness (" + why.substr(0, why.find_last_of(":;")) +
+                    "): give the clusterDir of a follower that has taken part in the shutdown");
         }
         const auto own = mark_in(dirs.cluster);
         if (const auto other = mark_in(dirs.witness); own && other && own->member == other->member) {
-            return fail(ErrorCode::kGeneric, "the witness is the same member: give a follower's clusterDir");
+            return fail(ErrorCode::kGeneric,
+                "the witness has the same member id: give the clusterDir of a follower of this cluster");
         }
         witness = *seen;
     }
-    FULMAR_TRY_VOID(check_one_member(dirs));
     return snapshot_in(dirs.cluster, "--cluster-dir", witness);
 }
 
@@ -256,7 +255,8 @@ Result<AeronMember> read_aeron_member(const AeronDirectories& dirs) {
         recordings.read(AeronPart::kService, found->of_service)));
     FULMAR_TRY_VOID(named("the log", found->of_log,
         recordings.read(AeronPart::kLog, found->of_log, found->position, found->log_end)));
-    const Status led = check_role(dirs.cluster, recordings.leader_of(*found));
+    const Status is_one = check_one_member(dirs);
+    const Status led = is_one ? check_role(dirs.cluster, recordings.leader_of(*found)) : is_one;
     if (!led && !dirs.takes_any_role) {
         return refuse(led.error());
     }

@@ -124,6 +124,14 @@ CallResult<ServiceView> ServiceWatch::ask() {
     return view;
 }
 
+Duration ServiceWatch::election_timeout() {
+    if (line_ == nullptr && !open()) {
+        return {};
+    }
+    const auto zones = watch::view_zones(*line_);
+    return zones ? zones->election_timeout : Duration{};
+}
+
 Result<ServiceView> ServiceWatch::look() {
     const auto is_settled = [](const CallResult<ServiceView>& view) {
         return view && view->member && (*view->member)->get<"isServing">() != 0;

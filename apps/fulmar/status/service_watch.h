@@ -21,6 +21,8 @@ class ServiceWatch {
 
     /// Silence is a verdict.  errors: a wrong option, a refused login, or a signal.
     [[nodiscard]] Result<ServiceView> look();
+    /// Returns 0 if no member tells it.
+    [[nodiscard]] Duration election_timeout();
 
   private:
     [[nodiscard]] CallResult<Done> open();

@@ -113,7 +113,10 @@ Result<ServiceView> await_service(const StatusFlags& flags, const CLI::App& verb
                                         : unmet_condition(flags, view);
         const Instant now = clock.now();
         met_at = lacking.empty() ? earlier(met_at, now) : Instant::never();
-        if (now >= end || (lacking.empty() && (!flags.wants_whole || now - met_at >= kWholeFor))) {
+        const auto has_lasted = [&] {
+            return now - met_at >= kWholeFor && now - met_at >= watch.election_timeout() * 2;
+        };
+        if (now >= end || (lacking.empty() && (!flags.wants_whole || has_lasted()))) {
             return view;
         }
         if (!lacking.empty() && std::exchange(told, lacking) != lacking) {
@@ -180,7 +183,7 @@ Run add_status(CLI::App& app) {
     verb->add_flag(
         "--wait", flags->waits, "wait until the check passes, without end unless --timeout is given");
     verb->add_flag("--whole", flags->wants_whole,
-        "also check that every member is there and has caught up; with --wait, the check must pass for 2 s");
+        "also check that every member is there and has caught up; with --wait, the check must pass for 2 s, and for two election timeouts");
     verb->add_option("--live", flags->live, "also check that an application has so many live replicas")
         ->option_text("NAME=N")
         ->allow_extra_args(false)

@@ -5,7 +5,7 @@ import signal
 import tarfile
 import time
 
-from harness import SystemTest, await_that, limit, main, run, udp_port
+from harness import FULMAR, SystemTest, await_that, limit, main, run, udp_port
 from harness.cluster import NODE
 from harness.container_rig import ContainerCluster, said
 from harness.metrics import read
@@ -250,6 +250,13 @@ class State(ContainerTest):
         cluster.kill_pairs(killed := cluster.leader())
         checked = cluster.fulmar(cluster.leader(besides=killed), 'status', '--whole')
         self.assertEqual(checked.returncode, 1, checked.output())
+
+    def test_the_wait_for_a_whole_cluster_outlasts_a_long_election_timeout(self):
+        cluster = self.serving(**{'election-timeout': '2s'})
+        leader = cluster.leader()
+        cluster.kill_pairs(cluster.members[leader.id - 1])
+        waiting = self.start([FULMAR, 'status', '--wait', '--whole', '--dir', leader.driver_dir])
+        await_that(lambda: 'is missing' in waiting.stderr, 'the wait', 20, waiting)
 
     def test_the_first_snapshot_can_be_given_up(self):
         cluster = self.serving(1)
