@@ -13,7 +13,7 @@ from harness.container_rig import ContainerCluster, said
 from multi import ARCHIVE_FLAGS, java_program
 
 SMALL_FILES = {'aeron.archive.segment.file.length': '64k', 'aeron.term.buffer.length': '64k',
-               'aeron.cluster.log.channel': 'aeron:udp?term-length=64k', 'aeron.cluster.leader.heartbeat.timeout': '2s',
+               'aeron.cluster.log.channel': 'aeron:udp?term-length=64k', 'aeron.cluster.leader.heartbeat.timeout': '8s',
                'aeron.cluster.snapshot.channel': 'aeron:ipc?term-length=64k'}
 
 

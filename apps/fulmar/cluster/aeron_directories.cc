@@ -72,10 +72,7 @@ Result<bridge::AeronSnapshot> witnessed_snapshot(const AeronDirectories& dirs) {
     if (!dirs.witness.empty()) {
         const auto seen = snapshot_in(dirs.witness, "--witness", {});
         if (!seen) {
-            const std::string& why = seen.error().message;
-            return fail(ErrorCode::kGeneric,
-                dirs.witness + " is no witness (" + why.substr(0, why.find_last_of(":;")) +
-                    "): give the clusterDir of a follower that has taken part in the shutdown");
+            return fail(ErrorCode::kGeneric, dirs.witness + " is no witness: " + seen.error().message);
         }
         const auto own = mark_in(dirs.cluster);
         if (const auto other = mark_in(dirs.witness); own && other && own->member == other->member) {

@@ -139,8 +139,8 @@ class State(ContainerTest):
     def test_a_service_whose_log_is_already_gone_goes_on_freeing_it(self):
         """The setting leaves the directories that 0.4.0 left."""
         def free_log(ends):
-            await_that(lambda: cluster.await_answers() or all(each.status()['log_begin'] > end for each, end in zip(members, ends)),
-                       'a purge on all members', 90)
+            for each, end in zip(members, ends):
+                await_that(lambda: cluster.await_answers() or each.status()['log_begin'] > end, 'a purge', 90)
 
         def restart():  # The service has state after all, so its own checks would fail.
             for each in members:

@@ -118,7 +118,8 @@ class Import(SystemTest):
         self.entries.append([0, 1, self.term[3], self.term[3], 0, -1, TERM])  # A later leader has not taken the snapshot.
         self.assertEqual(self.attempt().returncode, 0)
         shutil.rmtree(self.new)
-        self.patch('archive/archive-mark.dat', (self.old / 'archive/archive-mark.dat').read_bytes().index(b'driver-0'), b'driver-1')
+        mark = 'archive/archive-mark.dat'
+        self.patch(mark, (self.old / mark).read_bytes().index(b'driver-0'), b'driver-1')
         self.assert_not_imported('another media driver', 'both directories of one member')
         (self.old / 'cluster/cluster-mark.dat').unlink()
         self.assert_not_imported('no cluster-mark.dat', '--any-role')
