@@ -17,6 +17,7 @@ void top_keys(auto& keys, auto& site) {
     keys.key("name", site.name);
     keys.key("secure", site.round);
     keys.key("shared-user", site.has_shared_user);
+    keys.key("quick-starts", site.has_quick_starts);
     keys.key("operators", site.operators);
     keys.key("readers", site.readers);
     keys.key("former-machines", site.former_machines);

@@ -172,6 +172,12 @@ class HandEdits(Described):
         self.change('site remove', 'teller')
         self.assertEqual(self.on_all_hosts('admins'), [['admin', 'ann']] * 3)
 
+    def test_a_new_site_has_quick_starts_unless_it_says_otherwise(self):
+        self.assertEqual(self.settings(0)['sequencer']['recovery-time'], '10s')
+        add_settings(self.site, 'sequencer.recovery-time = "1s"\n')
+        self.render()
+        self.assertEqual(self.settings(0)['sequencer']['recovery-time'], '1s')
+
     def test_machines_flow_back_and_the_page_stays(self):
         page = self.settings(1)['http']
         (self.site / 'teller/machines').write_bytes(b'10.0.0.20\r\nroot@desk\r\n')
