@@ -102,8 +102,10 @@ Uploads::Answer Uploads::make_way(const KeptSnapshot& snapshot, const Sender& se
         const bool is_other_side =
             other.snapshot.place.index == snapshot.place.index && other.snapshot.version != snapshot.version;
         if (other.is_active() && other.snapshot.application == snapshot.application && !is_other_side) {
-            const bool yields =
-                other.visitor_id == sender.visitor_id || now - other.since > kSenderYieldsAfter;
+            // The heir of a cancelled hand-over ends in the middle of its upload, which is of no use then.
+            const bool yields = other.visitor_id == sender.visitor_id ||
+                                now - other.since > kSenderYieldsAfter ||
+                                !ledger_.may_keep(other.snapshot, other.replica, other.principal);
             if (other.stage != Stage::kReceiving || !yields) {
                 return {VisitFault::kAgain, "the members are taking another snapshot of this application"};
             }

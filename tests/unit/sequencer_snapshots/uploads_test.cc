@@ -52,6 +52,7 @@ class UploadScene final : public FilesScene, public SnapshotLedger, public Uploa
     PeerHoldings::Spread others = PeerHoldings::Spread::kQuorum;
     std::int64_t free_bytes = INT64_MAX;
     std::optional<Error> objection;
+    std::optional<KeptSnapshot> useless;
     std::vector<KeptSnapshot> logged;
     bool commits = true;
 
@@ -65,7 +66,10 @@ class UploadScene final : public FilesScene, public SnapshotLedger, public Uploa
     }
     [[nodiscard]] std::span<const ClaimedApplication> applications() const override { return {}; }
     [[nodiscard]] std::int64_t claimed_from() const override { return 0; }
-    Status may_keep(const KeptSnapshot&, std::string_view, std::span<const std::byte>) override {
+    Status may_keep(const KeptSnapshot& snapshot, std::string_view, std::span<const std::byte>) override {
+        if (snapshot == useless) {
+            return fail(ErrorCode::kGeneric, "its hand-over is cancelled");
+        }
         return objection ? Status(Unexpected{*objection}) : Status(Done{});
     }
     bool log_kept(const KeptSnapshot& snapshot) override {
@@ -208,6 +212,14 @@ TEST_CASE("uploads: a half-sent snapshot gives way") {
         scene.run();
         CHECK(scene.finish(one, kSecondSender).is_kept);
         CHECK(names_on(disk) == std::vector{one.snapshot.file_name()});
+    }
+    SUBCASE("at once, if it can no longer be kept") {
+        scene.useless = one.snapshot;
+        Sample later = one;
+        ++later.snapshot.place.index;
+        CHECK(scene.offer(later, kSecondSender).fault == VisitFault::kNone);
+        scene.uploads.abandon_all();
+        scene.run();
     }
     SUBCASE("to time") {
         scene.run(10'100);

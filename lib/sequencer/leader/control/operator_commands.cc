@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "cluster/state_machine.h"
+#include "layout/link_counters.h"
 #include "sequencer/leader/control/operator_wire.h"
 #include "sequencer/leader/leader.h"
 #include "sequencer/order/keeping_entries.h"
