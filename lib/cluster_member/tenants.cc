@@ -93,9 +93,13 @@ std::string check_tenant_channel(std::string_view asked) {
                      base::size_text(kTenantEgressTermMax) + ": shorten its term-length, or leave that out";
 }
 
+bool admits_tenants(const MemberOptions& options) {
+    return options.link_mode == layout::LinkMode::kRequire;
+}
+
 std::string check_tenant_session(
     const MemberOptions& options, Level level, const std::string& tenant, std::size_t sessions) {
-    if (options.link_mode != layout::LinkMode::kRequire) {
+    if (!admits_tenants(options)) {
         return tenant + " is a tenant, and member " + std::to_string(options.id) +
                " still takes plain packets from anybody: set `secure = \"require\"` on all members";
     }

@@ -21,6 +21,9 @@ inline constexpr std::size_t kTenantSessionsMax = 128;
 inline constexpr std::size_t kTenantNamesMax = 256;
 inline constexpr std::int32_t kTenantEgressTermMax = 1024 * 1024;
 
+/// A member that takes plain packets from anybody cannot confine a tenant.
+[[nodiscard]] bool admits_tenants(const MemberOptions& options);
+
 /// The driver `acme.tenant.prod` has the names that begin with `acme.`.
 [[nodiscard]] bool is_tenants_name(std::string_view tenant, std::string_view name);
 /// Returns the one-line refusal of any other name.

@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "cluster/state_machine.h"
-#include "layout/link_counters.h"
+#include "cluster_member/tenants.h"
 #include "sequencer/leader/control/operator_wire.h"
 #include "sequencer/leader/leader.h"
 #include "sequencer/order/keeping_entries.h"
@@ -153,7 +153,7 @@ std::optional<Status> OperatorCommands::limit(const ControlCommand& wanted, std:
     const auto is_covered = [&](const SourceState& each) { return GatewayLimits::covers(wanted.name, each); };
     const auto is_of_name = [&](const auto& each) { return each.first.first == wanted.name; };
     const bool has_opened = std::ranges::any_of(leader_.applied().sources(), is_covered);
-    const bool has_tenants = member_.options.link_mode == layout::LinkMode::kRequire;
+    const bool has_tenants = cluster::admits_tenants(member_.options);
     const std::string unknown = "no gateway or tenant has opened as " + quote(wanted.name) +
                                 ": `fulmar sequencer status` lists the names" +
                                 (has_tenants ? ", and a tenant's is its prefix without the dot" : "");
