@@ -33,7 +33,7 @@ WHOLE_SUITES = {'unit', 'conformance', 'dpdk', 'system'}
 LAYERS = ('transport', 'driver', 'archive', 'cores', 'clients', 'member', 'tools')
 WAITING_SUITES = {'release', 'system'}
 CLOCKLESS_SUITES = {'model', 'proof', 'scenario', 'sim'}
-ALONE_MAX = 36
+ALONE_MAX = 37
 
 
 def matches(pattern: str, test: Test) -> bool:
