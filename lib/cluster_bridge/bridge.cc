@@ -69,7 +69,7 @@ class Bridge final : public cluster::ExternalService {
             (options_.relays_logins && logins_.is_absent() ? cluster::kAuthenticatorIsAbsent : 0);
     }
     [[nodiscard]] std::optional<bool> stores_snapshot() const override;
-    /// A service whose log is already gone behind an empty snapshot has no more state to lose.
+    /// A member that has had to load an empty snapshot accepts further ones, as 0.4.0 did.
     [[nodiscard]] bool accepts_empty_snapshots() const override {
         return options_.accepts_empty_snapshots || (may_have_lost_state_ && is_snapshot_empty_);
     }

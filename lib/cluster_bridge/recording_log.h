@@ -32,8 +32,8 @@ struct AeronSnapshot {
 
 /// Returns the last valid snapshot. A leader may exit before it notes the shutdown. The `witness` of another
 /// member then shows where the log has ended.
-/// errors: there is none, the cluster has several services, no shutdown has ended the member's last term, or
-/// the witness has ended elsewhere.
+/// errors: There is no snapshot, or there are several services. The last term has not ended. The witness has
+/// ended elsewhere.
 [[nodiscard]] Result<AeronSnapshot> find_snapshot(
     Bytes recording_log, const std::optional<AeronSnapshot>& witness = {});
 
