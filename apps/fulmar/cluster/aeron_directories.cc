@@ -257,6 +257,11 @@ Result<AeronMember> read_aeron_member(const AeronDirectories& dirs) {
     if (!led && !dirs.takes_any_role) {
         return refuse(led.error());
     }
+    if (dirs.witness.empty() && !dirs.needs_no_witness) {
+        return refuse({ErrorCode::kGeneric,
+            "its directories cannot show whether the other members have taken later requests: give a follower's clusterDir "
+            "as --witness, or --no-witness if the cluster has no other member"});
+    }
     member.has_led = led.has_value();
     return member;
 }

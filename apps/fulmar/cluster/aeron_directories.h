@@ -14,6 +14,7 @@ struct AeronDirectories {
     std::string archive;
     std::string witness;  ///< another member's clusterDir, or empty
     bool takes_any_role = false;
+    bool needs_no_witness = false;
 };
 
 struct AeronMember {
@@ -22,8 +23,8 @@ struct AeronMember {
     bool has_led = false;  ///< It is known to have led when it took the snapshot.
 };
 
-/// errors: the member runs or was not the leader, its last snapshot is not all of its state, or a file is
-/// missing or damaged.
+/// errors: the member runs or was not the leader, its last snapshot is not all of its state, a file is
+/// missing or damaged, or no witness shows that the other members have ended too.
 [[nodiscard]] Result<AeronMember> read_aeron_member(const AeronDirectories& dirs);
 
 }  // namespace fulmar::cli

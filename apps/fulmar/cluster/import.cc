@@ -234,9 +234,7 @@ Status import_member(const ImportOptions& options) {
         position, base::utc_text(facts.time_ns), base::size_text(static_cast<std::uint64_t>(length)),
         base::count_text(facts.timers, "timer"), base::count_text(facts.messages, "pending message"),
         base::count_text(facts.sessions, "session"),
-        options.old.witness.empty()
-            ? "Without --witness, you must check that no member has run since that time. "
-            : "",
+        options.old.witness.empty() ? "No witness has shown that no member has run since that time. " : "",
         next);
     return Done{};
 }
@@ -254,9 +252,13 @@ Run add_cluster_import(CLI::App& cluster) {
     verb->add_option("--archive-dir", options->old.archive, "the archiveDir of the same member")
         ->type_name("DIR")
         ->required();
-    verb->add_option("--witness", options->old.witness,
-            "a follower's clusterDir, which shows the shutdown if the leader has exited before noting it")
-        ->type_name("DIR");
+    auto* witness =
+        verb->add_option("--witness", options->old.witness,
+                "a follower's clusterDir, which shows that the cluster has ended at the same snapshot")
+            ->type_name("DIR");
+    verb->add_flag("--no-witness", options->old.needs_no_witness,
+            "do without a witness, because the cluster has one member; what other members have taken later would be lost")
+        ->excludes(witness);
     verb->add_flag("--any-role", options->old.takes_any_role,
         "accept a member that is not known to have led, although a follower's timers may fire twice or never");
     verb->add_option("--dir", options->dir, "an empty or new directory for the backup")
