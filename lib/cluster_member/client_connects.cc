@@ -54,12 +54,14 @@ std::string ingress_endpoints(const MemberOptions& options) {
     return text;
 }
 
-void ClientConnects::on_request(
-    const sbe::Decoder<SessionConnectRequest>& request, const LinkPeer* peer, Instant now) {
+void ClientConnects::on_request(const sbe::Decoder<SessionConnectRequest>& request, std::int64_t source,
+    const LinkPeer* peer, Instant now) {
     take_queued(now);
-    if (pending_.size() >= kPendingMax &&
-        (queued_.size() >= kQueuedMax ||
-            request.data<"encodedCredentials">().size() > kQueuedCredentialsMax)) {
+    const auto is_same_source = [source](const auto& each) { return each->source == source; };
+    const bool is_alone =
+        std::ranges::none_of(pending_, is_same_source) && std::ranges::none_of(queued_, is_same_source);
+    if (!has_place(is_alone) && (queued_.size() >= kQueuedMax ||
+                                    request.data<"encodedCredentials">().size() > kQueuedCredentialsMax)) {
         return note_dropped();
     }
     // One tenant must not take all places.
@@ -91,8 +93,19 @@ void ClientConnects::on_request(
     }
     pending->credentials = copy(request.data<"encodedCredentials">());
     pending->deadline = now + kConnectPatience;
-    queued_.push_back(std::move(pending));
-    take_queued(now);
+    pending->source = source;
+    pending->is_alone = is_alone;
+    if (has_place(is_alone)) {
+        admit(std::move(pending));
+    } else {
+        queued_.push_back(std::move(pending));
+    }
+}
+
+void ClientConnects::admit(std::unique_ptr<Pending> pending) {
+    pending->egress =
+        streams_.open(session_way(options_, pending->response_channel).channel, pending->response_stream_id);
+    pending_.push_back(std::move(pending));
 }
 
 void ClientConnects::note_dropped() {
@@ -103,17 +116,14 @@ void ClientConnects::note_dropped() {
 
 void ClientConnects::take_queued(Instant now) {
     for (; !queued_.empty(); queued_.pop_front()) {
-        Pending& next = *queued_.front();
-        if (now > next.deadline - kConnectPatience + kQueuedFor) {
+        if (now > queued_.front()->deadline - kConnectPatience + kQueuedFor) {
             note_dropped();
             continue;
         }
-        if (pending_.size() >= kPendingMax) {
+        if (!has_place(queued_.front()->is_alone)) {
             return;
         }
-        next.egress =
-            streams_.open(session_way(options_, next.response_channel).channel, next.response_stream_id);
-        pending_.push_back(std::move(queued_.front()));
+        admit(std::move(queued_.front()));
     }
 }
 
@@ -331,15 +341,28 @@ int ClientConnects::poll(
         const bool was_told = pending->state == State::kAnswered && pending->egress->is_clear();
         return pending->egress->is_broken() || now > pending->deadline || was_told;
     });
-    // An outside authenticator may challenge anybody, so strangers could hold all places.
-    std::size_t wanted = outside_ != nullptr ? queued_.size() : 0;
-    std::erase_if(pending_, [now, &wanted](const auto& pending) {
-        const bool gives_way = wanted > 0 && pending->state == State::kChallenged &&
-                               now - pending->asked_at > kChallengeHoldsFor;
-        wanted -= gives_way ? 1 : 0;
-        return gives_way;
-    });
+    if (outside_ != nullptr && !queued_.empty()) {
+        make_room(now);
+    }
     return work;
+}
+
+/// An outside authenticator may challenge anybody, so strangers could hold all places. A request that is
+/// alone gives way only to another such one.
+void ClientConnects::make_room(Instant now) {
+    const auto drop_challenged = [&](bool is_alone, std::ptrdiff_t wanted) {
+        std::erase_if(pending_, [&](const auto& pending) {
+            const bool gives_way = wanted > 0 && pending->is_alone == is_alone &&
+                                   pending->state == State::kChallenged &&
+                                   now - pending->asked_at > kChallengeHoldsFor;
+            wanted -= gives_way ? 1 : 0;
+            return gives_way;
+        });
+    };
+    drop_challenged(false, std::ssize(queued_));
+    if (!has_place(true)) {
+        drop_challenged(true, std::ranges::count_if(queued_, &Pending::is_alone));
+    }
 }
 
 bool ClientConnects::reaches_nobody(Instant now) const {

@@ -4,7 +4,8 @@
 /// A session is there when the log says so: its client hears OK after a quorum has it.
 /// threads: the member's.
 /// bounds: kPendingMax requests have a stream at a time, and kQueuedMax more wait for one. A further client is
-/// not answered, and tries again.
+/// not answered, and tries again. kReservedPlaces more are for requests that are alone in their ingress
+/// stream, so a client that floods keeps no other one out.
 /// source: Aeron 1.53, connecting to a cluster.
 #pragma once
 
@@ -41,11 +42,14 @@ class ClientConnects {
   public:
     static constexpr std::size_t kPendingMax = 256;
     static constexpr std::size_t kQueuedMax = 4096;
+    static constexpr std::size_t kReservedPlaces = 64;
 
     ClientConnects(const MemberOptions& options, EgressStreams& streams, LogAppender& log)
         : options_(options), streams_(streams), log_(log) {}
 
-    void on_request(const sbe::Decoder<SessionConnectRequest>& request, const LinkPeer* peer, Instant now);
+    /// source: it names the image that has brought the request.
+    void on_request(const sbe::Decoder<SessionConnectRequest>& request, std::int64_t source,
+        const LinkPeer* peer, Instant now);
     void on_challenge_response(
         const sbe::Decoder<ChallengeResponse>& response, const LinkPeer* peer, Instant now);
 
@@ -84,6 +88,8 @@ class ClientConnects {
         State state = State::kNew;
         std::int64_t correlation_id = 0;
         std::int64_t authentication_id = 0;
+        std::int64_t source = 0;
+        bool is_alone = false;  ///< No other request of its source was open when it came.
         std::int32_t version = 0;
         std::int32_t response_stream_id = 0;
         std::string response_channel;  ///< as the log is to have it
@@ -99,8 +105,13 @@ class ClientConnects {
         Instant asked_at;
     };
 
+    [[nodiscard]] bool has_place(bool is_alone) const {
+        return pending_.size() < kPendingMax + (is_alone ? kReservedPlaces : 0);
+    }
     /// Opens streams for the oldest queued requests, as far as there is room.
     void take_queued(Instant now);
+    void admit(std::unique_ptr<Pending> pending);
+    void make_room(Instant now);
     void note_dropped();
     [[nodiscard]] int advance(Pending& pending, Instant now, const Leadership& leadership);
     [[nodiscard]] std::string tenant_refusal(const Pending& pending) const;

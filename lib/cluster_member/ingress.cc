@@ -243,7 +243,7 @@ void Ingress::on_other(std::span<const std::byte> message) {
                                                                          const sbe::Decoder<M>& other) {
         if constexpr (std::is_same_v<M, SessionConnectRequest>) {
             sought_until_ = now_ + kLately;
-            connects_.on_request(other, peer_, now_);
+            connects_.on_request(other, images_.present(), peer_, now_);
         } else if constexpr (std::is_same_v<M, ChallengeResponse>) {
             connects_.on_challenge_response(other, peer_, now_);
         } else if constexpr (std::is_same_v<M, SessionKeepAlive> || std::is_same_v<M, SessionCloseRequest>) {

@@ -36,10 +36,10 @@ class Import(SystemTest):
         self.term = [each for each in self.entries if each[6] == TERM][-1]
         self.service, self.module = self.entries[-2:]
 
-    def attempt(self, *more):
+    def attempt(self, *more, witness=('--no-witness',)):
         (self.old / 'cluster/recording.log').write_bytes(b''.join(ENTRY.pack(*each) for each in self.entries))
         return run([FULMAR, 'cluster', 'import', '--cluster-dir', self.old / 'cluster', '--archive-dir', self.old / 'archive',
-                    '--dir', self.new, *more])
+                    '--dir', self.new, *witness, *more])
 
     def assert_not_imported(self, *words):
         self.assert_refused(self.attempt(), 1, *words)
@@ -98,7 +98,7 @@ class Import(SystemTest):
 
         def attempt(entries):
             (witness / 'recording.log').write_bytes(b''.join(ENTRY.pack(*each) for each in entries))
-            return self.attempt('--witness', witness)
+            return self.attempt(witness=('--witness', witness))
         seen = copy.deepcopy(self.entries)
         self.term[3] = -1
         self.assert_refused(self.attempt(), 1, 'no shutdown has ended', '--witness')
@@ -111,6 +111,10 @@ class Import(SystemTest):
         self.assert_refused(attempt(seen), 1, 'inside an old directory')
         self.new = witness.with_name('new')
         self.assertEqual(attempt(seen).returncode, 0)
+
+    def test_a_leader_that_has_noted_a_shutdown_needs_a_witness_too(self):
+        self.assert_refused(self.attempt(witness=()), 1, 'later requests', '--witness', '--no-witness')
+        self.assertFalse(self.new.exists())
 
     def test_only_a_leaders_timers_are_trusted(self):
         self.patch('cluster/cluster-mark.dat', 64, struct.pack('<i', 2))
@@ -228,6 +232,13 @@ class Logins(SystemTest):
         self.start(flood).await_line('challenged 300')
         self.start([*flood[:-1], 5000])
         await_that(lambda: 'turned logins away' in cluster.fulmar(cluster.members[0], 'status').stdout, 'the trouble')
+
+    def test_a_flood_keeps_no_other_client_out(self):
+        cluster = self.serving(1)
+        self.start(stand_in('flood', cluster.driver.dir, cluster.members[0].address, f'127.0.0.1:{udp_port()}', 10**9))
+        await_that(lambda: 'turned logins away' in cluster.fulmar(cluster.members[0], 'status').stdout, 'the trouble')
+        for _ in range(3):
+            self.log_in('alice', 'proof').await_line('logged in')
 
     def test_silence_rejects_everybody_and_shows(self):
         member = self.serving(1).members[0]
