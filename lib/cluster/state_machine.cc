@@ -262,7 +262,7 @@ Status StateMachine::on(const sbe::Decoder<SessionOpenEvent>& event, std::span<c
                                  .principal = {principal.begin(), principal.end()}},
             state_.time_ns);
     if (!has_room) {
-        output_.on_closed(id, CloseReason::kServiceAction);
+        output_.on_closed({.id = id}, CloseReason::kServiceAction);
         return Done{};
     }
     const SessionTable::Session& session = *state_.sessions.find(id);
@@ -423,7 +423,7 @@ void StateMachine::end_sessions() {
         if (state_.layer != nullptr) {
             state_.layer->on_session_end(seen.id);
         }
-        output_.on_closed(seen.id, why);
+        output_.on_closed(ended_[i].session.opening, why);
     }
     ended_.clear();
 }

@@ -33,7 +33,7 @@ class StateOutput {
   public:
     virtual void on_opened(const SessionTable::Session& session) = 0;
     /// Also of one that was never opened, since there was no room for it: by the service's wish then.
-    virtual void on_closed(SessionId session, CloseReason why) = 0;
+    virtual void on_closed(const SessionTable::Opening& session, CloseReason why) = 0;
     /// To a command. Also of one that was applied before; `position` is then that of its repetition.
     virtual void on_reply(SessionId session, std::uint64_t sequence, ReplyCode code, std::int64_t position,
         std::span<const std::byte> bytes) = 0;

@@ -32,6 +32,7 @@ void ClientService::on_change(const Leadership& leadership, Instant now) {
         state_.forget_taken_timers();
         state_.set_role(ClusterRole::kLeader);
         sessions_.lead(leadership.term, state_.sessions(), now);
+        sessions_.tell_closed(state_.time_ns());
     } else if (leadership_.is_ours) {
         state_.set_role(ClusterRole::kFollower);
         sessions_.clear();
@@ -96,9 +97,12 @@ void ClientService::on_opened(const SessionTable::Session& session, Instant now)
     }
 }
 
-void ClientService::on_closed(SessionId session, CloseReason why) {
+void ClientService::on_closed(const SessionTable::Opening& session, CloseReason why) {
     if (leadership_.is_ours) {
-        sessions_.close(session, why);
+        sessions_.close(session.id, why);
+    } else if (why == CloseReason::kServiceAction && !options_.layer.make) {
+        // A layer's clients act on the reason's detail, which only the leader has had.
+        sessions_.note_closed(session, state_.time_ns());
     }
 }
 

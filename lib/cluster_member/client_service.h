@@ -68,7 +68,7 @@ class ClientService {
 
     // These forward the output of the replicated state (StateOutput) to the clients, if this member leads.
     void on_opened(const SessionTable::Session& session, Instant now);
-    void on_closed(SessionId session, CloseReason why);
+    void on_closed(const SessionTable::Opening& session, CloseReason why);
     void on_reply(SessionId id, std::uint64_t sequence, ReplyCode code, std::int64_t position,
         std::span<const std::byte> bytes);
     void on_message(SessionId id, std::span<const std::byte> bytes);

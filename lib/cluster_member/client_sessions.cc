@@ -30,6 +30,10 @@ constexpr std::size_t kHurriedStreamsMax = 64;
 /// All closed sessions with stalled streams may keep so many bytes. Time alone is no reason to drop them,
 /// because a slow reader's window moves only in large steps.
 constexpr std::size_t kStalledBytesMax = 4 * Egress::kHeldMax;
+/// A change of leader rarely interrupts more closes, and each one costs the new leader a stream.
+constexpr std::size_t kClosedMax = 8;
+/// By then a client has given its session up.
+constexpr Duration kClosedKeptFor = seconds(30);
 constexpr std::string_view kSlowClient =
     "16 MiB of answers waited for the client: let it ask for less at once, or read faster";
 
@@ -40,6 +44,12 @@ std::string_view to_text(CloseReason why) {
         case CloseReason::kTimeout: return session_detail::kTimeout;
     }
     return "";
+}
+
+/// The client's driver would take a second stream with a fixed session id for the leader's.
+bool takes_second_stream(const SessionTable::Opening& opening) {
+    return !opening.response_channel.empty() &&
+           opening.response_channel.find("session-id") == std::string::npos;
 }
 
 bool is_listed(const SessionTable& open, SessionId id) {
@@ -87,9 +97,7 @@ void ClientSessions::open_spare_streams(const SessionTable& open) {
          session != nullptr && spare_.size() < kSpareStreamsMax;
          session = open.find_from(session->opening.id + 1)) {
         const SessionTable::Opening& opening = session->opening;
-        // The client's driver would take a second stream with a fixed session id for the leader's.
-        if (!spare_.contains(opening.id) &&
-            opening.response_channel.find("session-id") == std::string::npos) {
+        if (!spare_.contains(opening.id) && takes_second_stream(opening)) {
             spare_.emplace(opening.id, stream_to(opening));
         }
     }
@@ -247,20 +255,47 @@ void ClientSessions::close(SessionId id, CloseReason why) {
             options_.on_error({ErrorCode::kGeneric, "ended a session, because " + found->second.detail});
         }
     }
-    if (why != CloseReason::kClientAction && egress.is_connected()) {
-        egress.post_last<SessionEvent>([&](auto& event) {
-            event.template set<"clusterSessionId">(id)
-                .template set<"correlationId">(-1)
-                .template set<"leadershipTermId">(term_)
-                .template set<"leaderMemberId">(options_.id)
-                .template set<"code">(EventCode::kClosed)
-                .template set<"version">(kClientProtocolVersion);
-            const std::string& detail = found->second.detail;
-            event.template data<"detail">(detail.empty() ? to_text(why) : std::string_view(detail));
-        });
-        leaving_.push_front({std::move(found->second.egress), next_check_ + options_.session_timeout});
+    const bool is_uninformed = why == CloseReason::kServiceAction && !found->second.is_told;
+    if (is_uninformed) {
+        open_stream(id);
+    }
+    if (is_uninformed || (why != CloseReason::kClientAction && egress.is_connected())) {
+        const std::string& detail = found->second.detail;
+        dismiss(
+            id, std::move(found->second.egress), detail.empty() ? to_text(why) : std::string_view(detail));
     }
     sessions_.erase(found);
+}
+
+void ClientSessions::dismiss(SessionId id, std::unique_ptr<Egress> egress, std::string_view detail) {
+    egress->post_last<SessionEvent>([&](auto& event) {
+        event.template set<"clusterSessionId">(id)
+            .template set<"correlationId">(-1)
+            .template set<"leadershipTermId">(term_)
+            .template set<"leaderMemberId">(options_.id)
+            .template set<"code">(EventCode::kClosed)
+            .template set<"version">(kClientProtocolVersion);
+        event.template data<"detail">(detail);
+    });
+    const Instant connects_until = egress->is_connected() ? Instant{} : next_check_ + kSilentAfter;
+    leaving_.push_front({std::move(egress), next_check_ + options_.session_timeout, connects_until});
+}
+
+void ClientSessions::note_closed(const SessionTable::Opening& opening, std::int64_t time_ns) {
+    if (takes_second_stream(opening)) {
+        closed_.push_back({opening, time_ns});
+    }
+    if (closed_.size() > kClosedMax) {
+        closed_.pop_front();
+    }
+}
+
+void ClientSessions::tell_closed(std::int64_t time_ns) {
+    for (const Closed& each : std::exchange(closed_, {})) {
+        if (time_ns - each.time_ns <= kClosedKeptFor.ns) {
+            dismiss(each.opening.id, stream_to(each.opening), to_text(CloseReason::kServiceAction));
+        }
+    }
 }
 
 void ClientSessions::tell_leader(SessionId id, Session& session) {
@@ -381,9 +416,10 @@ void ClientSessions::serve_leaving(Instant now) {
             stalled_bytes += each.egress->waiting_bytes();
         }
     }
-    std::erase_if(leaving_, [](const Leaving& each) {
+    std::erase_if(leaving_, [now](const Leaving& each) {
         const Egress& egress = *each.egress;
-        return egress.is_clear() || egress.is_broken() || !egress.is_connected();
+        return egress.is_clear() || egress.is_broken() ||
+               (!egress.is_connected() && now > each.connects_until);
     });
 }
 

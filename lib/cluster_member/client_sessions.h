@@ -7,6 +7,7 @@
 #pragma once
 
 #include <cstdint>
+#include <deque>
 #include <functional>
 #include <list>
 #include <map>
@@ -93,6 +94,10 @@ class ClientSessions {
     /// The log has opened it. `egress`: where this member was asked for it; else one is made.
     void open(const SessionTable::Session& session, std::unique_ptr<Egress> egress, Instant now);
     void close(SessionId id, CloseReason why);
+    /// The log has closed it while another member led, who may die before its client has heard of that.
+    void note_closed(const SessionTable::Opening& opening, std::int64_t time_ns);
+    /// A new leader tells those clients again. They would otherwise wait for their own timeouts.
+    void tell_closed(std::int64_t time_ns);
     /// Null: there is none, or not here.
     [[nodiscard]] Session* find(SessionId id) {
         const auto found = sessions_.find(id);
@@ -180,7 +185,12 @@ class ClientSessions {
     };
     struct Leaving {
         std::unique_ptr<Egress> egress;
-        Instant deadline;  ///< Without progress, the stream counts as stalled after this.
+        Instant deadline;          ///< Without progress, the stream counts as stalled after this.
+        Instant connects_until{};  ///< A new leader's stream has so long to connect.
+    };
+    struct Closed {
+        SessionTable::Opening opening;
+        std::int64_t time_ns = 0;
     };
 
     int work(Instant now);
@@ -197,6 +207,7 @@ class ClientSessions {
     }
     void tell_open(SessionId id, Session& session);
     void tell_leader(SessionId id, Session& session);
+    void dismiss(SessionId id, std::unique_ptr<Egress> egress, std::string_view detail);
     /// Returns whether nothing is left to do for it.
     [[nodiscard]] bool attend(SessionId id, Session& session);
     void check(Instant now);
@@ -217,6 +228,7 @@ class ClientSessions {
     std::vector<SessionId> opening_;          ///< those whose streams the driver is making
     /// A closed session's stream stays until the closing event is sent. The newest comes first.
     std::list<Leaving> leaving_;
+    std::deque<Closed> closed_;
     /// Only these sessions have something to send or to log, so a round looks at no others. Here and in
     /// checked_, the id of a closed session stays until its turn comes.
     std::vector<SessionId> due_;

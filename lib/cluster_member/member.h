@@ -184,7 +184,9 @@ class Member final : private ConsensusHandler, private StateOutput, private Oper
     void watch_outcome();
 
     void on_opened(const SessionTable::Session& session) override { clients_.on_opened(session, now_); }
-    void on_closed(SessionId session, CloseReason why) override { clients_.on_closed(session, why); }
+    void on_closed(const SessionTable::Opening& session, CloseReason why) override {
+        clients_.on_closed(session, why);
+    }
     void on_reply(SessionId session, std::uint64_t sequence, ReplyCode code, std::int64_t position,
         std::span<const std::byte> bytes) override {
         clients_.on_reply(session, sequence, code, position, bytes);

@@ -22,7 +22,7 @@ using Records = std::vector<std::vector<std::byte>>;
 
 struct Silent final : StateOutput {
     void on_opened(const SessionTable::Session&) override {}
-    void on_closed(SessionId, CloseReason) override {}
+    void on_closed(const SessionTable::Opening& /*session*/, CloseReason /*why*/) override {}
     void on_reply(
         SessionId, std::uint64_t, ReplyCode, std::int64_t, std::span<const std::byte> bytes) override {
         fuzz::touch(bytes);

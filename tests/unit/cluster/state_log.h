@@ -32,8 +32,8 @@ class Told final : public StateOutput {
         line("opened " + std::to_string(session.opening.id) + " for " +
              std::to_string(session.opening.correlation_id));
     }
-    void on_closed(SessionId session, CloseReason why) override {
-        line("closed " + std::to_string(session) + " why " + std::to_string(static_cast<int>(why)));
+    void on_closed(const SessionTable::Opening& session, CloseReason why) override {
+        line("closed " + std::to_string(session.id) + " why " + std::to_string(static_cast<int>(why)));
     }
     void on_reply(SessionId session, std::uint64_t sequence, ReplyCode code, std::int64_t,
         std::span<const std::byte> bytes) override {

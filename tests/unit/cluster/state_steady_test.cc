@@ -25,7 +25,7 @@ class Timers final : public ClusterService {
 
 struct Silent final : StateOutput {
     void on_opened(const SessionTable::Session&) override {}
-    void on_closed(SessionId, CloseReason) override {}
+    void on_closed(const SessionTable::Opening& /*session*/, CloseReason /*why*/) override {}
     void on_reply(
         SessionId, std::uint64_t, ReplyCode code, std::int64_t, std::span<const std::byte>) override {
         replies += code == ReplyCode::kOk ? 1 : 0;

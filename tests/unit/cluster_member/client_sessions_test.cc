@@ -203,6 +203,40 @@ TEST_CASE("client sessions: a client with too many answers gets those that fit, 
     CHECK(reader.reason.starts_with("16 MiB of answers waited"));
 }
 
+TEST_CASE("client sessions: a new leader tells a client of a close that it may have missed") {
+    SessionScene at;
+    ClientSessions& sessions = at.sessions();
+    const SessionTable::Opening opening{.id = 7, .response_stream_id = 7, .response_channel = "aeron:ipc"};
+    int expected = 1;
+    SUBCASE("its stream has not connected yet") {
+        sessions.open({.opening = opening}, nullptr, at.now());
+        sessions.close(opening.id, CloseReason::kServiceAction);
+    }
+    SUBCASE("the last leader has closed it") {
+        sessions.note_closed(opening, 0);
+        sessions.tell_closed(seconds(5).ns);
+        sessions.tell_closed(seconds(5).ns);
+    }
+    SUBCASE("that was long ago") {
+        sessions.note_closed(opening, 0);
+        sessions.tell_closed(seconds(31).ns);
+        expected = 0;
+    }
+    at.run(milliseconds(100));
+    const auto stream = at.client().add_subscription("aeron:ipc", 7).value();
+    int closes = 0;
+    for (int polls = 0; polls < 10; ++polls) {
+        at.run(milliseconds(5));
+        stream->poll(
+            [&](std::span<const std::byte> message, const Header& /*header*/) {
+                const auto event = sbe::Decoder<SessionEvent>::decode(message);
+                closes += event && event->get<"code">() == EventCode::kClosed ? 1 : 0;
+            },
+            10);
+    }
+    CHECK(closes == expected);
+}
+
 TEST_CASE("client sessions: the leader may sleep while a client does not read") {
     SessionScene at;
     const IdleReader reader(at, 1, 20);
