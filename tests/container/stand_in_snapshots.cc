@@ -77,7 +77,10 @@ void StandIn::take_snapshot() {
         return with_text(to_archive(kRecord, archive_session_, correlation_, kSnapshotStream, 0, 1),
             "aeron:ipc?session-id=" + std::to_string(snapshot_->session_id()));
     });
-    then([this] { return find_counter(kRecordingType) != kNullCounterId; });
+    // Aeron's container repeats its own first message until the driver has opened the window.
+    then([this] {
+        return find_counter(kRecordingType) != kNullCounterId && snapshot_->available_window() > 0;
+    });
     then([this, state = std::move(state), sent = std::size_t{0}]() mutable {
         // Some services do not repeat an offer, since Aeron's driver takes so much at once.
         expect(sent > 0 || snapshot_->available_window() == snapshot_->term_length() / 2,
