@@ -13,6 +13,9 @@ namespace {
 constexpr Duration kLongHold = seconds(5);
 /// The shortest term that takes the longest frame as a message.
 constexpr std::int32_t kAnswerTermMin = 512 * 1024;
+/// By default the service waits for a client that reads so many bytes a second.
+constexpr std::int64_t kSlowestOfSeveral = 8 << 20;
+constexpr std::int64_t kSlowestAlone = 1'000'000;
 
 }  // namespace
 
@@ -65,7 +68,9 @@ bool AnswerRelay::take(Bytes answer) {
     if (!member_.leadership.is_ours || session == nullptr || !session->detail.empty()) {
         return true;
     }
-    if (session->egress->deserves_wait(answer.size(), options_.slowest_client, now_)) {
+    const std::int64_t rate =
+        options_.slowest_client.value_or(member_.sessions.size() > 1 ? kSlowestOfSeveral : kSlowestAlone);
+    if (session->egress->deserves_wait(answer.size(), rate, now_)) {
         awaited_ = session->id;
         return false;
     }

@@ -7,6 +7,7 @@
 #include "cluster/service_names.h"
 #include "cluster_bridge/answer_relay.h"
 #include "cluster_bridge/container_watch.h"
+#include "cluster_bridge/empty_snapshots.h"
 #include "cluster_bridge/inlet.h"
 #include "cluster_bridge/log_copy.h"
 #include "cluster_bridge/login_relay.h"
@@ -63,16 +64,14 @@ class Bridge final : public cluster::ExternalService {
                                          health.container != cluster::ContainerState::kAbsent &&
                                          logins_.is_silent();
         health.are_logins_late = !health.is_authenticator_silent && logins_.has_been_late();
-        health.is_snapshot_empty = is_snapshot_empty_ && !options_.accepts_empty_snapshots;
+        health.is_snapshot_empty = empty_.is_risky();
         health.layer_state =
             (container_.errors() > 0 ? cluster::kContainerHasThrown : 0) |
+            (empty_.is_needed() ? cluster::kNeedsEmptySnapshots : 0) |
             (options_.relays_logins && logins_.is_absent() ? cluster::kAuthenticatorIsAbsent : 0);
     }
     [[nodiscard]] std::optional<bool> stores_snapshot() const override;
-    /// A member that has had to load an empty snapshot accepts further ones, as 0.4.0 did.
-    [[nodiscard]] bool accepts_empty_snapshots() const override {
-        return options_.accepts_empty_snapshots || (may_have_lost_state_ && is_snapshot_empty_);
-    }
+    [[nodiscard]] bool accepts_empty_snapshots() const override { return empty_.counts_unasked(); }
 
     void on_message(const ClusterMessage& /*message*/, ClusterServiceContext& /*context*/) override {}
     void on_session_close(
@@ -111,6 +110,7 @@ class Bridge final : public cluster::ExternalService {
     void on(const sbe::Decoder<CloseSession>& close, Bytes rest);
     [[nodiscard]] std::string judge_snapshot(bool has_thrown);
     [[nodiscard]] Status watch_container();
+    void watch_disks();
     void check(const Status& status) { status_ = status_ ? status : status_; }
 
     [[nodiscard]] bool leads(raft::Term term) const {
@@ -150,6 +150,7 @@ class Bridge final : public cluster::ExternalService {
     LogCopy copy_{options_, member_};
     OwedEntries owed_;
     SnapshotFrames frames_;
+    EmptySnapshots empty_{options_.empty_snapshots};
     SnapshotArchive archive_{options_, member_.client, frames_};
 
     bool is_own_log_ = false;  // A snapshot or the log's first session has shown that.
@@ -164,8 +165,6 @@ class Bridge final : public cluster::ExternalService {
     cluster::SessionId closed_last_ = 0;
     std::size_t blocks_stored_ = 0;
     bool is_commanded_ = false;
-    bool is_snapshot_empty_ = false;    // the last one that was loaded or has counted
-    bool may_have_lost_state_ = false;  // The member has loaded an empty snapshot that nobody had commanded.
     std::string snapshot_failure_;
 };
 
@@ -186,7 +185,7 @@ Status Bridge::advance() {
         if (member_.state.position() > 0 && frames_.length() == 0) {
             return fail(ErrorCode::kGeneric, kOtherService);
         }
-        is_snapshot_empty_ = frames_.length() > 0 && !frames_.has_state();
+        empty_.on_loaded(frames_.length() > 0 && !frames_.has_state());
         FULMAR_TRY(are_open, open_streams());
         stage_ = are_open ? Stage::kStarting : stage_;
     } else if (stage_ == Stage::kStarting) {
@@ -218,6 +217,7 @@ Result<int> Bridge::do_chores(Instant now) {
     const Stage before = stage_;
     FULMAR_TRY_VOID(status_);
     FULMAR_TRY_VOID(advance());
+    watch_disks();
     if (stage_ == Stage::kLoading) {
         return 0;
     }
@@ -247,6 +247,15 @@ Status Bridge::watch_container() {
                           : ": see its output, and set container.app-version to its own appVersion"));
     }
     return watched;
+}
+
+void Bridge::watch_disks() {
+    const auto needs_them = [](const cluster::PeerHealth& peer) {
+        return (peer.layer_state & cluster::kNeedsEmptySnapshots) != 0;
+    };
+    const cluster::LogForBackups log = member_.snapshots.log_for_backups();
+    empty_.on_disk(log.end - log.begin, member_.snapshots.log_room(), member_.options.snapshot_interval,
+        std::ranges::any_of(member_.health.health().peers, needs_them));
 }
 
 int Bridge::poll(Instant now) {
@@ -379,8 +388,6 @@ void Bridge::on(const sbe::Decoder<ServiceAck>& ack, Bytes /*rest*/) {
         return;
     }
     snapshot_failure_ = judge_snapshot(ack.get<"relevantId">() < 0);
-    is_snapshot_empty_ = snapshot_failure_.empty() ? !frames_.has_state() : is_snapshot_empty_;
-    may_have_lost_state_ = may_have_lost_state_ && is_snapshot_empty_;
     stage_ = Stage::kRecorded;
 }
 
@@ -425,10 +432,7 @@ std::string Bridge::judge_snapshot(bool has_thrown) {
     if (has_thrown) {
         return "onTakeSnapshot of the Java service has failed: see the container's output";
     }
-    if (!frames_.has_state() && !is_commanded_ && !accepts_empty_snapshots()) {
-        return "onTakeSnapshot wrote nothing: let it write the service's state, or set container.empty-snapshots for a service without state";
-    }
-    return {};
+    return std::string(empty_.judge(!frames_.has_state(), is_commanded_));
 }
 
 /// A state after an exception must not replace one without.
@@ -452,7 +456,7 @@ bool Bridge::take_snapshot(SnapshotWriter& writer, std::size_t bytes_wanted) {
     if (blocks_stored_ < frames_.blocks().size()) {
         // The next start must still see that state may have been lost.
         frames_.store(
-            blocks_stored_++, member_.options.time_unit, is_commanded_ && !may_have_lost_state_, writer);
+            blocks_stored_++, member_.options.time_unit, is_commanded_ && !empty_.has_accepted(), writer);
         return false;
     }
     for (std::size_t written = 0; written <= bytes_wanted;) {
@@ -467,7 +471,7 @@ bool Bridge::take_snapshot(SnapshotWriter& writer, std::size_t bytes_wanted) {
 
 Status Bridge::load_snapshot(Bytes record) {
     bool is_valid = false;
-    may_have_lost_state_ = may_lack_state(record, may_have_lost_state_);
+    empty_.on_record(record);
     if (const auto head = sbe::Decoder<HeadRecord>::decode(record)) {
         // A wrong setting ends the member, and says nothing against the file.
         check(adopt(head->get<"timeUnit">()));
@@ -493,8 +497,8 @@ void install(cluster::MemberOptions& member, const Options& options) {
         services.settings.emplace_back(R"(authenticator = "ipc")");
     }
     member.services = services.text();
-    if (!options.accepts_empty_snapshots) {
-        member.may_lack_state = may_lack_state;
+    if (!options.empty_snapshots.value_or(false)) {
+        member.may_lack_state = options.empty_snapshots.has_value() ? lacks_state : may_lack_state;
     }
     member.make_external = [options](const cluster::LayerPorts& ports) {
         return std::make_unique<Bridge>(options, ports);

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <array>
 #include <cstdint>
+#include <optional>
 #include <string_view>
 
 #include "cluster/cluster_schema.h"
@@ -17,10 +18,12 @@ inline constexpr std::string_view kServiceName = "aeron";
 struct Options {
     std::int32_t app_version = 1;  ///< packed as in base/semantic_version.h
     std::int32_t archive_stream_id = 10;
-    /// The service has no state, so an automatic snapshot counts even if it has written nothing.
-    bool accepts_empty_snapshots = false;
-    /// The service waits for a client that reads at least so fast.  units: bytes a second
-    std::int64_t slowest_client = 1'000'000;
+    /// Whether a snapshot counts to which the service has written nothing. Without a value, a commanded one
+    /// does, and an automatic one does when a member's disk is short of room.
+    std::optional<bool> empty_snapshots{};
+    /// The service waits for a client that reads at least so fast. Without a value, AnswerRelay chooses.
+    /// units: bytes a second
+    std::optional<std::int64_t> slowest_client{};
     /// A program on the member's driver decides who gets a session (login_relay.h).
     bool relays_logins = false;
     /// A snapshot must fit into half of the longest term.  units: bytes, with the frames' headers

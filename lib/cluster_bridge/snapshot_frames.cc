@@ -31,6 +31,10 @@ bool may_lack_state(Bytes record, bool so_far) {
            !frames.has_state();
 }
 
+bool lacks_state(Bytes record, bool so_far) {
+    return sbe::Decoder<HeadRecord>::decode(record) || may_lack_state(record, so_far);
+}
+
 bool SnapshotFrames::begin(std::int32_t mtu) {
     clear();
     mtu_ = mtu;

@@ -49,5 +49,7 @@ class SnapshotFrames {
 /// This is MemberOptions::may_lack_state. Older releases stored snapshots to which a service had written
 /// nothing, although nobody had asked for them.
 [[nodiscard]] bool may_lack_state(Bytes record, bool so_far);
+/// The same, but it makes no exception for a commanded snapshot.
+[[nodiscard]] bool lacks_state(Bytes record, bool so_far);
 
 }  // namespace fulmar::bridge

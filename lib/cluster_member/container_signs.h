@@ -8,5 +8,6 @@ namespace fulmar::cluster {
 
 inline constexpr std::uint8_t kContainerHasThrown = 1;
 inline constexpr std::uint8_t kAuthenticatorIsAbsent = 2;
+inline constexpr std::uint8_t kNeedsEmptySnapshots = 4;
 
 }  // namespace fulmar::cluster

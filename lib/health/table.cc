@@ -215,9 +215,9 @@ constexpr auto kTable = std::to_array<KindRow>({
         "let that client read faster or ask for less, or raise `container.slowest-client` to end such sessions"},
     {Kind::kSnapshotEmpty, "snapshot_empty", kCritical, kMember, "fulmar_troubles", "FulmarTroubleLasts",
         "{its} Java service wrote nothing to the newest snapshot, so a start from there loses all earlier state",
-        "if the service has no state, set `container.empty-snapshots = true`; otherwise let onTakeSnapshot write it, "
-        "stop all members, move all empty snapshots out of each `dir`, and start them again; if a member of 0.4.0 "
-        "has removed the log before them, only a backup has that state"},
+        "if the service has no state, set `container.empty-snapshots = true`; otherwise set it to false, "
+        "and restart all members, which then replay their log; if that no longer begins at 0, move all empty snapshots "
+        "out of each `dir` first; if the log before them is gone, only a backup has that state"},
     {Kind::kIngressLost, "ingress_lost", kCritical, kMember, "fulmar_troubles", "FulmarTroubleLasts",
         "{it} has lost the link or the address at which clients reach it, or its driver-dir, so it leads only if no other "
         "member can serve them",

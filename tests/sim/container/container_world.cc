@@ -139,6 +139,7 @@ class Run {
     [[nodiscard]] container::Caller& caller() const {
         return static_cast<CallerLife&>(*caller_->life()).caller;
     }
+    [[nodiscard]] bool waits_for_slow_clients() const { return seed_ % 200 == 72; }
     [[nodiscard]] Machine& any() { return machines_[draws_.below(machines_.size())]; }
     /// Returns the one that was elected in the highest term, or null.
     [[nodiscard]] Machine* leader() {
@@ -167,7 +168,10 @@ class Run {
         member.log_term_length = member.segment_length = 64 * 1024;
         member.snapshot_interval = draws_.between(20, 80) * 1024;
         member.time_unit = cluster::TimeUnit::kMilliseconds;
-        bridge::install(member, {.snapshot_max = kSnapshotMax});
+        bridge::install(
+            member, {.slowest_client =
+                            waits_for_slow_clients() ? std::optional<std::int64_t>(1'000'000) : std::nullopt,
+                        .snapshot_max = kSnapshotMax});
         calls_.egress_channel = "aeron:udp?endpoint=" + address(members_, 0);
         calls_.term_length = 64 * 1024;
         calls_.message_timeout = milliseconds(300);
@@ -261,6 +265,9 @@ class Run {
         if (round == 0 && seed_ % 100 == 22) {
             return answer_in_burst(*leader());
         }
+        if (round == 1 && seed_ % 100 == 72) {
+            return download_beside_another(*leader());
+        }
         if (round == 0 && seed_ % 100 == 19) {
             return share_egress();
         }
@@ -295,7 +302,7 @@ class Run {
         count(kBurst);
         machine.habits.burst = 10'000;
         await("the burst's last answer", [&] { return caller().of_burst == machine.habits.burst; });
-        // It reads 2 MB/s, for longer than a container may hang.
+        // It reads 6 MB/s.
         caller().pause = milliseconds(5);
         machine.habits.burst += 6'000;
         for (int half = 0; half < 2; ++half) {
@@ -311,6 +318,38 @@ class Run {
         caller().pause = {};
         await("telling a slow caller of its end", [this] { return caller().was_too_slow; });
         machine.habits.burst = 0;
+    }
+
+    /// A client that reads 2 MB/s keeps another one waiting only if the setting allows that.
+    void download_beside_another(Machine& machine) {
+        count(kBurst);
+        many_callers_ = std::make_unique<SimProcess>(*nodes_.back(), time_, "bystander",
+            [this](Client& client) { return std::make_unique<CallerLife>(client, calls_); });
+        scheduler_.add(*many_callers_, kPace);
+        const auto other = [this] { return static_cast<CallerLife*>(many_callers_->life()); };
+        if (!await(
+                "the other's answer", [&] { return other() != nullptr && other()->caller.answered > 0; })) {
+            return;
+        }
+        // The first request gets the burst.
+        other()->caller.is_sending = false;
+        run_for(milliseconds(50));
+        caller().pause = milliseconds(15);
+        machine.habits.burst = 10'000;
+        await("the download's start", [this] { return caller().of_burst > 0; });
+        other()->caller.is_sending = true;
+        const std::int64_t answered = other()->caller.answered;
+        run_for(seconds(3));
+        if ((other()->caller.answered > answered + 100) == waits_for_slow_clients()) {
+            verdict_.fail("the wait for a slow client does not follow its setting");
+        }
+        caller().pause = {};
+        await("the download's end", [&] {
+            return waits_for_slow_clients() ? caller().of_burst == machine.habits.burst
+                                            : caller().was_too_slow;
+        });
+        machine.habits.burst = 0;
+        many_callers_->die(kPatience * 10);
     }
 
     /// The followers' services close a session, and the leader dies before its own has.

@@ -4,8 +4,9 @@ import pathlib
 import signal
 import tarfile
 import time
+import unittest
 
-from harness import FULMAR, SystemTest, await_that, limit, main, run, udp_port
+from harness import FULMAR, IS_ROOT, SystemTest, await_that, limit, main, run, udp_port
 from harness.cluster import NODE
 from harness.container_rig import ContainerCluster, said
 from harness.metrics import read
@@ -130,6 +131,34 @@ class State(ContainerTest):
         self.assertEqual(member.status()['log_begin'], 0)
         self.assertNotIn('whole log is replayed', member.process.output())
         self.assertEqual(said(cluster.containers[member]).get('requests', 0), 0)
+
+    def test_a_service_with_state_may_say_so_even_after_a_commanded_snapshot(self):
+        cluster, member = self.writing_nothing()
+        cluster.start_pairs()
+        cluster.await_answers()
+        cluster.snapshot()
+        requests = cluster.settle()['requests']
+        self.restarted(cluster, **{'container.empty-snapshots': False})
+        await_that(lambda: cluster.settle()['requests'] >= requests, 'the state from the log')
+        self.assert_refused(cluster.fulmar(member, 'cluster', 'snapshot', '--wait'), 1, 'onTakeSnapshot wrote nothing')
+
+    @unittest.skipUnless(IS_ROOT, 'needs root')
+    def test_by_default_one_small_disk_lets_all_members_free_their_log(self):
+        cluster = self.cluster(**{'snapshot-interval': '128k'})
+        small = cluster.members[1]
+        os.makedirs(small.dir, exist_ok=True)
+        if run(['mount', '-t', 'tmpfs', '-o', 'size=6m', 'small', small.dir]).returncode != 0:
+            self.skipTest('mount does not work here')
+        try:
+            for member in cluster.members:
+                (cluster.folder(member) / 'write-nothing').touch()
+            cluster.start_pairs()
+            await_that(lambda: cluster.await_answers(200) or all(each.status()['log_begin'] for each in cluster.members),
+                       'a purge', 120)
+            self.assertGreater(small.status()['log_end'], 1 << 20)
+            self.await_verdict(cluster, small, 'wrote nothing to the newest snapshot')
+        finally:
+            run(['umount', '--lazy', small.dir])
 
     def test_a_service_without_state_may_say_so(self):
         cluster, member = self.writing_nothing(**{'snapshot-interval': '128k', 'container.empty-snapshots': True})

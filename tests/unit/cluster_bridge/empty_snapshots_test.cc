@@ -1,0 +1,70 @@
+// Tests when a snapshot without state counts.
+#include "cluster_bridge/empty_snapshots.h"
+
+#include <doctest/doctest.h>
+
+namespace fulmar::bridge::test {
+namespace {
+
+constexpr std::int64_t kInterval = 10;
+constexpr std::int64_t kRoom = 1000;
+
+bool takes_automatic(EmptySnapshots& rule) {
+    return rule.judge(true, false).empty();
+}
+
+bool takes_commanded(EmptySnapshots& rule) {
+    return rule.judge(true, true).empty();
+}
+
+}  // namespace
+
+TEST_CASE("empty snapshots: by default they count from half of the disk on, until one has state") {
+    EmptySnapshots rule(std::nullopt);
+    rule.on_disk(500, kRoom, kInterval, false);
+    CHECK_FALSE(takes_automatic(rule));
+    CHECK_FALSE(rule.is_risky());
+    rule.on_disk(501, kRoom, kInterval, false);
+    CHECK(takes_automatic(rule));
+    CHECK(rule.is_risky());
+    rule.on_disk(20, kRoom, kInterval, false);
+    CHECK(rule.is_needed());
+    CHECK(rule.judge(false, false).empty());
+    CHECK_FALSE(rule.is_needed());
+    CHECK_FALSE(takes_automatic(rule));
+}
+
+TEST_CASE("empty snapshots: a small disk keeps room for the snapshots that free it") {
+    EmptySnapshots rule(std::nullopt);
+    rule.on_disk(10, 40, kInterval, false);
+    CHECK_FALSE(rule.is_needed());
+    rule.on_disk(10, 39, kInterval, false);
+    CHECK(rule.is_needed());
+}
+
+TEST_CASE("empty snapshots: another member's need is followed, and is not passed on") {
+    EmptySnapshots rule(std::nullopt);
+    rule.on_disk(0, kRoom, kInterval, true);
+    CHECK(rule.counts_unasked());
+    CHECK_FALSE(rule.is_needed());
+}
+
+TEST_CASE("empty snapshots: a commanded one counts by default, and the next automatic one does not") {
+    EmptySnapshots rule(std::nullopt);
+    CHECK(takes_commanded(rule));
+    CHECK(rule.is_risky());
+    CHECK_FALSE(takes_automatic(rule));
+}
+
+TEST_CASE("empty snapshots: the setting wins over disks and commands") {
+    EmptySnapshots never(false);
+    never.on_disk(kRoom, kRoom, kInterval, true);
+    CHECK_FALSE(takes_automatic(never));
+    CHECK_FALSE(takes_commanded(never));
+    CHECK_FALSE(never.is_needed());
+    EmptySnapshots always(true);
+    CHECK(takes_automatic(always));
+    CHECK_FALSE(always.is_risky());
+}
+
+}  // namespace fulmar::bridge::test
