@@ -89,27 +89,6 @@ struct Age {
     [[nodiscard]] std::string limits() const { return {}; }
 };
 
-/// A value of `Form`, or the word auto for none.
-template <class Form, class Value>
-struct OrAuto {
-    Form form;
-
-    [[nodiscard]] Result<std::optional<Value>> parse(std::string_view text) const {
-        if (text == "auto") {
-            return std::optional<Value>();
-        }
-        const auto value = form.parse(text);
-        if (!value) {
-            return fail(value.error().code, value.error().message + ", or be auto");
-        }
-        return std::optional<Value>(*value);
-    }
-    [[nodiscard]] std::string show(std::optional<Value> value) const {
-        return value ? form.show(*value) : "auto";
-    }
-    [[nodiscard]] std::string limits() const { return form.limits(); }
-};
-
 /// Aeron packs its three numbers into one.
 struct AppVersion {
     [[nodiscard]] Result<std::int32_t> parse(std::string_view text) const {
@@ -426,13 +405,14 @@ void add_container(SettingTable& table, NodeOptions& o) {
         "The appVersion of the terms that this member leads, for the service aeron. Its first number must be the same on all members");
     table.add({"container.archive-stream"}, o.container.archive_stream_id, Count{},
         "The IPC stream on which the Java container asks for its archive, whose part the member plays");
-    table.add({"container.empty-snapshots"}, o.container.empty_snapshots, OrAuto<config::Switch, bool>{},
+    table.add({"container.empty-snapshots"}, o.container.empty_snapshots,
+        config::Maybe<config::Switch>{{}, "auto"},
         "Whether a snapshot to which the service aeron writes nothing may replace the log: true for a service without state, and "
-        "false for any other. With auto, a commanded one counts, and the others do once a member's disk is half full");
+        "false for any other. With auto, a commanded one counts, and the others do once the log has 16 GiB or a disk runs short");
     table.add({"container.slowest-client"}, o.container.slowest_client,
-        OrAuto<config::Bytes, std::int64_t>{{.min = 10'000}},
+        config::Maybe<config::Bytes>{{.min = 10'000}, "auto"},
         "The service aeron waits for a client that reads at least so many bytes a second. A slower one loses its session. "
-        "With auto, that is 8 MiB, or 1 MB while no other client has a session");
+        "With auto, that is 8 MiB/s, or 1 MB/s while no other client has a session");
 }
 
 void add_driver(SettingTable& table, NodeOptions& o) {

@@ -71,7 +71,7 @@ class Bridge final : public cluster::ExternalService {
             (options_.relays_logins && logins_.is_absent() ? cluster::kAuthenticatorIsAbsent : 0);
     }
     [[nodiscard]] std::optional<bool> stores_snapshot() const override;
-    [[nodiscard]] bool accepts_empty_snapshots() const override { return empty_.counts_unasked(); }
+    [[nodiscard]] cluster::Emptiness emptiness() const override { return empty_.emptiness(); }
 
     void on_message(const ClusterMessage& /*message*/, ClusterServiceContext& /*context*/) override {}
     void on_session_close(
@@ -254,7 +254,7 @@ void Bridge::watch_disks() {
         return (peer.layer_state & cluster::kNeedsEmptySnapshots) != 0;
     };
     const cluster::LogForBackups log = member_.snapshots.log_for_backups();
-    empty_.on_disk(log.end - log.begin, member_.snapshots.log_room(), member_.options.snapshot_interval,
+    empty_.on_disk(log.begin, log.end, member_.snapshots.log_room(), member_.options.snapshot_interval,
         std::ranges::any_of(member_.health.health().peers, needs_them));
 }
 

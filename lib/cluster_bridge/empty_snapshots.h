@@ -3,16 +3,21 @@
 /// threads: the member's.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <optional>
 #include <string_view>
 
 #include "cluster_bridge/snapshot_frames.h"
+#include "cluster_member/container_signs.h"
 
 namespace fulmar::bridge {
 
 class EmptySnapshots {
   public:
+    /// A start replays all that is kept.
+    static constexpr std::int64_t kLogMax = std::int64_t{16} << 30;
+
     /// setting: Options::empty_snapshots.
     explicit EmptySnapshots(std::optional<bool> setting) : setting_(setting) {}
 
@@ -20,19 +25,22 @@ class EmptySnapshots {
     void on_record(Bytes record) { has_accepted_ = may_lack_state(record, has_accepted_); }
     void on_loaded(bool is_empty) { is_newest_empty_ = is_empty; }
     /// room: how much log the disk can hold. is_needed_by_peer: is_needed() of another member.
-    void on_disk(std::int64_t log_length, std::int64_t room, std::int64_t interval, bool is_needed_by_peer) {
+    void on_disk(std::int64_t log_begin, std::int64_t log_end, std::int64_t room, std::int64_t interval,
+        bool is_needed_by_peer) {
+        const std::int64_t length = log_end - log_begin;
         // No log is freed before the second snapshot from now.
-        const std::int64_t left = room - log_length;
-        is_short_of_room_ = interval > 0 && (left < log_length || left / 3 < interval);
+        is_log_too_long_ = length > std::min(room / 2, kLogMax) || (room - length) / 3 < interval;
+        is_log_whole_ = log_begin == 0;
         is_needed_by_peer_ = is_needed_by_peer;
     }
 
     /// Returns why the snapshot that the container has just written must not be stored, or an empty text.
     [[nodiscard]] std::string_view judge(bool is_empty, bool is_commanded) {
-        if (is_empty && !counts_unasked() && (!is_commanded || setting_.has_value())) {
+        if (is_empty && emptiness() != cluster::Emptiness::kCounts &&
+            (!is_commanded || setting_.has_value())) {
             return setting_.has_value()
                        ? "onTakeSnapshot wrote nothing: let it write the service's state, or set container.empty-snapshots = true for a service without state"
-                       : "onTakeSnapshot wrote nothing: set container.empty-snapshots to true if the service has no state, and else to false, or its log is removed when the disk is half full";
+                       : "onTakeSnapshot wrote nothing: set container.empty-snapshots to true if the service has no state, and else to false, or its log is removed at 16 GiB or when a disk runs short";
         }
         is_newest_empty_ = is_empty;
         has_accepted_ = is_empty && (has_accepted_ || !is_commanded);
@@ -41,9 +49,16 @@ class EmptySnapshots {
 
     /// This member needs them to count. Only a quorum's snapshots free its log, so the others must know.
     [[nodiscard]] bool is_needed() const {
-        return !setting_.has_value() && (is_short_of_room_ || (has_accepted_ && is_newest_empty_));
+        return !setting_.has_value() &&
+               (is_log_too_long_ || (has_accepted_ && is_newest_empty_ && !is_log_whole_));
     }
-    [[nodiscard]] bool counts_unasked() const { return setting_.value_or(is_needed() || is_needed_by_peer_); }
+    [[nodiscard]] cluster::Emptiness emptiness() const {
+        using enum cluster::Emptiness;
+        if (setting_.has_value()) {
+            return *setting_ ? kCounts : kNever;
+        }
+        return is_needed() || is_needed_by_peer_ ? kCounts : kNotYet;
+    }
     /// An automatic one has counted, and no snapshot since has had state.
     [[nodiscard]] bool has_accepted() const { return has_accepted_; }
     /// A start from the newest snapshot would lose state, for all that the member knows.
@@ -53,7 +68,8 @@ class EmptySnapshots {
     const std::optional<bool> setting_;
     bool is_newest_empty_ = false;  // the last one that was loaded or has counted
     bool has_accepted_ = false;
-    bool is_short_of_room_ = false;
+    bool is_log_too_long_ = false;
+    bool is_log_whole_ = true;
     bool is_needed_by_peer_ = false;
 };
 

@@ -19,7 +19,7 @@ struct Options {
     std::int32_t app_version = 1;  ///< packed as in base/semantic_version.h
     std::int32_t archive_stream_id = 10;
     /// Whether a snapshot counts to which the service has written nothing. Without a value, a commanded one
-    /// does, and an automatic one does when a member's disk is short of room.
+    /// does, and an automatic one does when a member's log has become too long (EmptySnapshots).
     std::optional<bool> empty_snapshots{};
     /// The service waits for a client that reads at least so fast. Without a value, AnswerRelay chooses.
     /// units: bytes a second

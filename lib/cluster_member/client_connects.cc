@@ -98,7 +98,8 @@ void ClientConnects::on_request(const sbe::Decoder<SessionConnectRequest>& reque
     if (has_place(is_alone)) {
         admit(std::move(pending));
     } else {
-        queued_.push_back(std::move(pending));
+        const auto place = is_alone ? std::ranges::find(queued_, false, &Pending::is_alone) : queued_.end();
+        queued_.insert(place, std::move(pending));
     }
 }
 
@@ -348,7 +349,7 @@ int ClientConnects::poll(
 }
 
 /// An outside authenticator may challenge anybody, so strangers could hold all places. A request that is
-/// alone gives way only to another such one.
+/// alone gives way only to another such one, unless those hold all places.
 void ClientConnects::make_room(Instant now) {
     const auto drop_challenged = [&](bool is_alone, std::ptrdiff_t wanted) {
         std::erase_if(pending_, [&](const auto& pending) {
@@ -360,7 +361,9 @@ void ClientConnects::make_room(Instant now) {
         });
     };
     drop_challenged(false, std::ssize(queued_));
-    if (!has_place(true)) {
+    if (!has_place(false) && std::ranges::all_of(pending_, &Pending::is_alone)) {
+        drop_challenged(true, std::ssize(queued_));
+    } else if (!has_place(true)) {
         drop_challenged(true, std::ranges::count_if(queued_, &Pending::is_alone));
     }
 }

@@ -100,8 +100,8 @@ void ClientService::on_opened(const SessionTable::Session& session, Instant now)
 void ClientService::on_closed(const SessionTable::Opening& session, CloseReason why) {
     if (leadership_.is_ours) {
         sessions_.close(session.id, why);
-    } else if (why == CloseReason::kServiceAction && !options_.layer.make) {
-        // A layer's clients act on the reason's detail, which only the leader has had.
+    } else if (why == CloseReason::kServiceAction && !options_.layer.reads_log) {
+        // A sequencer's clients act on the reason's detail, which only the leader has had.
         sessions_.note_closed(session, state_.time_ns());
     }
 }

@@ -1,4 +1,4 @@
-/// The bits of PeerHealth::layer_state in a cluster whose service runs in a container.
+/// What a member knows about a service that runs in a container.
 /// threads: values.
 #pragma once
 
@@ -6,8 +6,16 @@
 
 namespace fulmar::cluster {
 
+// The bits of PeerHealth::layer_state.
 inline constexpr std::uint8_t kContainerHasThrown = 1;
 inline constexpr std::uint8_t kAuthenticatorIsAbsent = 2;
 inline constexpr std::uint8_t kNeedsEmptySnapshots = 4;
+
+/// Whether a snapshot to which the service has written nothing may replace the log.
+enum class Emptiness : std::uint8_t {
+    kNever,
+    kNotYet,  ///< It does so only for a member that cannot catch up otherwise.
+    kCounts,
+};
 
 }  // namespace fulmar::cluster

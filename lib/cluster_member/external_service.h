@@ -8,6 +8,7 @@
 #include <optional>
 #include <span>
 
+#include "cluster_member/container_signs.h"
 #include "cluster_member/outside_authenticator.h"
 #include "fulmar/cluster_service.h"
 #include "fulmar/time.h"
@@ -40,8 +41,7 @@ class ExternalService : public ClusterService {
     /// Returns whether this member stores the snapshot whose event it has applied, or else fetches another's.
     /// It is empty where the member's role decides.
     [[nodiscard]] virtual std::optional<bool> stores_snapshot() const = 0;
-    /// Returns whether a snapshot to which the service has written nothing may replace the log.
-    [[nodiscard]] virtual bool accepts_empty_snapshots() const = 0;
+    [[nodiscard]] virtual Emptiness emptiness() const = 0;
     /// Sets the facts about the container. Unless its state is kFine, the member does not campaign, and
     /// passes the lead on.
     virtual void describe(MemberHealth& health) const = 0;

@@ -34,6 +34,7 @@
 #include "cluster_member/catchup_holds.h"
 #include "cluster_member/catchup_server.h"
 #include "cluster_member/consensus_links.h"
+#include "cluster_member/container_signs.h"
 #include "cluster_member/file_server.h"
 #include "cluster_member/health/backup_health.h"
 #include "cluster_member/member_opening.h"
@@ -72,10 +73,10 @@ class SnapshotKeeper {
     [[nodiscard]] bool is_writing() const { return output_ != nullptr; }
     /// The log has come to a SNAPSHOT action. stores: see ExternalService::stores_snapshot().
     void on_action(std::int64_t position, std::optional<bool> stores = {});
-    /// While the newest snapshot is empty, none replaces any log, unless the service accepts empty ones.
-    void set_emptiness(bool is_newest_empty, bool accepts_empty) {
-        is_newest_empty_ = is_newest_empty && !accepts_empty;
-        accepts_empty_ = accepts_empty;
+    /// While the newest snapshot is empty, none replaces any log, unless empty ones count.
+    void set_emptiness(bool is_newest_empty, Emptiness emptiness) {
+        is_newest_empty_ = is_newest_empty && emptiness != Emptiness::kCounts;
+        emptiness_ = emptiness;
     }
     /// Whether a leader should append such an action, for the log has grown by so much.
     [[nodiscard]] bool is_due() const {
@@ -192,7 +193,7 @@ class SnapshotKeeper {
 
     std::int64_t last_action_;
     bool is_newest_empty_ = false;
-    bool accepts_empty_ = false;
+    Emptiness emptiness_ = Emptiness::kNever;
     bool is_wished_ = false;  // to be taken, here
     std::int64_t taken_ = -1;
     std::int64_t action_time_ns_ = 0;

@@ -157,8 +157,9 @@ void SnapshotKeeper::use_fetched(const SnapshotHead& head, bool is_ordered) {
     const bool would_skip_claims = join_at_ >= 0 && head.position > join_at_;
     if (head.position <= node_.commit() && !is_of_this_log(head)) {
         fetch_.refuse("it belongs to a different history than this member's log");
-    } else if (fetch_.may_lack_state() && !accepts_empty_ &&
-               (head.position <= node_.commit() || (log_.begin_position() == 0 && log_.end() > 0))) {
+    } else if (fetch_.may_lack_state() && emptiness_ != Emptiness::kCounts &&
+               (head.position <= node_.commit() ||
+                   (emptiness_ == Emptiness::kNever && log_.begin_position() == 0 && log_.end() > 0))) {
         // A whole log may be the last copy of the state.
         fetch_.refuse(
             "the service wrote nothing to it: upgrade that member, or give all the same container.empty-snapshots");

@@ -91,7 +91,9 @@ bool SnapshotKeeper::knows_claims() const {
 /// Users of Aeron expect that they can give up their newest snapshot, also if it is their first.
 bool SnapshotKeeper::keeps_whole_log() {
     return options_.make_external &&
-           (is_newest_empty_ || shelf_.log_begin(counted()) <= passed_over_.value_or(-1) ||
+           (is_newest_empty_ ||
+               (emptiness_ != Emptiness::kCounts &&
+                   shelf_.log_begin(counted()) <= passed_over_.value_or(-1)) ||
                (log_.begin_position() == 0 && shelf_.at_or_before(counted() - 1) < 0));
 }
 

@@ -1,10 +1,12 @@
 """Members with services = ["aeron"], beside a stand-in for Aeron's Java container."""
+import contextlib
 import os
 import pathlib
+import re
 import signal
+import socket
 import tarfile
 import time
-import unittest
 
 from harness import FULMAR, IS_ROOT, SystemTest, await_that, limit, main, run, udp_port
 from harness.cluster import NODE
@@ -142,23 +144,37 @@ class State(ContainerTest):
         await_that(lambda: cluster.settle()['requests'] >= requests, 'the state from the log')
         self.assert_refused(cluster.fulmar(member, 'cluster', 'snapshot', '--wait'), 1, 'onTakeSnapshot wrote nothing')
 
-    @unittest.skipUnless(IS_ROOT, 'needs root')
-    def test_by_default_one_small_disk_lets_all_members_free_their_log(self):
-        cluster = self.cluster(**{'snapshot-interval': '128k'})
-        small = cluster.members[1]
-        os.makedirs(small.dir, exist_ok=True)
-        if run(['mount', '-t', 'tmpfs', '-o', 'size=6m', 'small', small.dir]).returncode != 0:
+    @contextlib.contextmanager
+    def small_disk(self, member):
+        os.makedirs(member.dir, exist_ok=True)
+        if not IS_ROOT or run(['mount', '-t', 'tmpfs', '-o', 'size=6m', 'small', member.dir]).returncode != 0:
             self.skipTest('mount does not work here')
         try:
-            for member in cluster.members:
-                (cluster.folder(member) / 'write-nothing').touch()
+            yield member
+        finally:
+            run(['umount', '--lazy', member.dir])
+
+    def test_by_default_one_small_disk_lets_all_members_free_their_log(self):
+        cluster = self.cluster(**{'snapshot-interval': '128k'})
+        for member in cluster.members:
+            (cluster.folder(member) / 'write-nothing').touch()
+        with self.small_disk(cluster.members[1]) as small:
             cluster.start_pairs()
             await_that(lambda: cluster.await_answers(200) or all(each.status()['log_begin'] for each in cluster.members),
                        'a purge', 120)
             self.assertGreater(small.status()['log_end'], 1 << 20)
             self.await_verdict(cluster, small, 'wrote nothing to the newest snapshot')
-        finally:
-            run(['umount', '--lazy', small.dir])
+
+    def test_a_restart_after_each_snapshot_fills_no_small_disk(self):
+        cluster, member = self.writing_nothing(**{'snapshot-interval': '1m'})
+        with self.small_disk(member):
+            for position in 1 << 20, 2 << 20:
+                cluster.start_pairs()
+                await_that(lambda: cluster.await_answers() or member.status()['snapshot'] >= position, 'a snapshot', 90)
+                cluster.settle()
+                if position == 1 << 20:
+                    cluster.kill_pairs()
+            await_that(lambda: member.status()['log_begin'] > 0, 'a purge')
 
     def test_a_service_without_state_may_say_so(self):
         cluster, member = self.writing_nothing(**{'snapshot-interval': '128k', 'container.empty-snapshots': True})
@@ -189,21 +205,30 @@ class State(ContainerTest):
         free_log([each.status()['log_end'] for each in members])
         self.await_verdict(cluster, cluster.leader(), 'wrote nothing to the newest snapshot')
 
-    def test_a_member_with_the_whole_log_installs_no_empty_snapshot(self):
+    def behind_empty_snapshots(self, setting):
+        """Returns a member with the whole log, which the others have purged."""
         cluster = self.cluster(**{'snapshot-interval': '128k'})
         for member in cluster.members:
             (cluster.folder(member) / 'write-nothing').touch()
         whole, *others = cluster.members
         cluster.start_pairs(*others, **{'container.empty-snapshots': True})
-        cluster.start_pairs(whole)
+        cluster.start_pairs(whole, **{'container.empty-snapshots': setting})
         cluster.await_answers()
         cluster.await_whole()
         cluster.kill_pairs(whole)
         end = cluster.leader().status()['log_end']
         await_that(lambda: cluster.await_answers() or all(each.status()['log_begin'] > end for each in others), 'a purge', 90)
-        cluster.start_pairs(whole)
+        cluster.start_pairs(whole, **{'container.empty-snapshots': setting})
+        return whole
+
+    def test_a_member_that_keeps_its_log_installs_no_empty_snapshot(self):
+        whole = self.behind_empty_snapshots(False)
         self.await_error(whole, 'is not used: the service wrote nothing')
         self.assertEqual(whole.status()['log_begin'], 0)
+
+    def test_by_default_a_member_catches_up_by_an_empty_snapshot(self):
+        whole = self.behind_empty_snapshots('auto')
+        await_that(lambda: whole.status()['log_begin'] > 0, 'the install', 60)
 
     def write_empty_sample(self):
         cluster, _ = self.writing_nothing()
@@ -340,6 +365,19 @@ class Outages(ContainerTest):
         self.assertLess(member.status()['commit'] - commit, 64 << 10)
         container.send_signal(signal.SIGCONT)
         cluster.await_answers()
+
+    def test_a_new_leader_calls_a_client_whose_session_the_service_has_closed(self):
+        cluster = self.serving(1, **{'session-timeout': '3s'})
+        cluster.await_answers(250)  # The service closes the first session at request 211.
+        await_that(lambda: cluster.settle()['sessions'] == 0, 'the end of all sessions')
+        cluster.kill_pairs()
+        cluster.driver.kill()
+        logged = run([FULMAR, 'cluster', 'log', cluster.members[0].dir, '--json']).stdout
+        with socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as client:
+            client.bind(('127.0.0.1', int(re.search(r'endpoint=[^:]+:(\d+)', logged)[1])))
+            client.settimeout(limit(20))
+            cluster.start_pairs()
+            self.assertTrue(client.recv(2048))
 
     def test_a_stopped_container_loses_the_lead(self):
         self.check_outage(lambda cluster, leader: cluster.containers[leader].child.send_signal(signal.SIGSTOP))
