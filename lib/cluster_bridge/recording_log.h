@@ -15,7 +15,8 @@ inline constexpr const char* kRecordingLogName = "recording.log";
 inline constexpr const char* kShutDownAgain =
     "end the whole cluster with ClusterTool's shutdown, and import its last leader's directories";
 /// It ends the errors about damage.
-inline constexpr const char* kImportAnother = "import another member's directories with --any-role";
+inline constexpr const char* kImportAnother =
+    "import another member's directories (a follower's need --any-role)";
 
 struct AeronSnapshot {
     std::int64_t position = 0;

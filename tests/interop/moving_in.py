@@ -52,11 +52,12 @@ def shut_down_stock_cluster(bench):
 
 def import_member(bench, member, *more):
     return run([FULMAR, 'cluster', 'import', '--cluster-dir', f'{bench.scratch}/cluster-{member}', '--archive-dir',
-                f'{bench.scratch}/archive-{member}', '--dir', f'{bench.scratch}/imported', '--log-term-length', '128k', *more])
+                f'{bench.scratch}/archive-{member}', '--dir', f'{bench.scratch}/imported', '--log-term-length', '128k',
+                '--member-count', 3, *more])
 
 
 def write_sample(bench, leader, state, path):
-    need(leader == 0 and 'no shutdown has ended' not in import_member(bench, leader).stderr,
+    need(leader == 0 and 'has noted no shutdown' not in import_member(bench, leader).stderr,
          'the sample needs member 0 as a leader that has noted the shutdown: run it again')
     pathlib.Path(bench.scratch, 'state.json').write_text(json.dumps(state))
     with tarfile.open(path, 'w:xz') as sample:

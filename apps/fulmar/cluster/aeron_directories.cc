@@ -1,6 +1,7 @@
 #include "apps/fulmar/cluster/aeron_directories.h"
 
 #include <fmt/format.h>
+#include <set>
 
 #include "apps/fulmar/archive_directory.h"
 #include "apps/fulmar/archive_storage.h"
@@ -9,6 +10,7 @@
 #include "archive/mark_file.h"
 #include "archive/segment_check.h"
 #include "archive_server/mark_file.h"
+#include "base/units.h"
 #include "cluster/mark_file.h"
 #include "drivers/memory_map/file_memory_map.h"
 
@@ -68,20 +70,49 @@ Result<bridge::AeronSnapshot> snapshot_in(
 }
 
 Result<bridge::AeronSnapshot> witnessed_snapshot(const AeronDirectories& dirs) {
-    std::optional<bridge::AeronSnapshot> witness;
-    if (!dirs.witness.empty()) {
-        const auto seen = snapshot_in(dirs.witness, "--witness", {});
-        if (!seen) {
-            return fail(ErrorCode::kGeneric, dirs.witness + " is no witness: " + seen.error().message);
-        }
-        const auto own = mark_in(dirs.cluster);
-        if (const auto other = mark_in(dirs.witness); own && other && own->member == other->member) {
-            return fail(ErrorCode::kGeneric,
-                "the witness has the same member id: give the clusterDir of a follower of this cluster");
-        }
-        witness = *seen;
+    std::set<std::int32_t> members;
+    if (const auto own = mark_in(dirs.cluster)) {
+        members.insert(own->member);
     }
-    return snapshot_in(dirs.cluster, "--cluster-dir", witness);
+    auto found = snapshot_in(dirs.cluster, "--cluster-dir", {});
+    for (const std::string& witness : dirs.witnesses) {
+        const auto refuse = [&witness](const std::string& why) {
+            return fail(ErrorCode::kGeneric, witness + " is no witness: " + why);
+        };
+        const auto seen = snapshot_in(witness, "--witness", {});
+        if (!seen) {
+            return refuse(seen.error().message);
+        }
+        const auto mark = mark_in(witness);
+        if (mark ? !members.insert(mark->member).second : !dirs.takes_any_role) {
+            return refuse(
+                mark ? "its member is given twice: give the clusterDir of another member"
+                     : "no cluster-mark.dat names its member: copy that file too, or add --any-role");
+        }
+        found = snapshot_in(dirs.cluster, "--cluster-dir", *seen);
+        if (!found) {
+            break;
+        }
+    }
+    return found;
+}
+
+/// A quorum that has gone on has a member in each half of the cluster.
+Status check_witnesses(const AeronDirectories& dirs) {
+    constexpr const char* kWhy =
+        "its directories cannot show whether other members have taken later requests";
+    if (dirs.member_count == 0) {
+        return fail(ErrorCode::kGeneric,
+            fmt::format(
+                "{}: give the number of members as --member-count, and followers' clusterDirs as --witness",
+                kWhy));
+    }
+    if (const std::size_t needed = (dirs.member_count - 1) / 2; dirs.witnesses.size() < needed) {
+        return fail(
+            ErrorCode::kGeneric, fmt::format("{}: with {} members, give the clusterDir of {} as --witness",
+                                     kWhy, dirs.member_count, base::count_text(needed, "follower")));
+    }
+    return Done{};
 }
 
 /// A follower's consensus module hears of a timer's end and of the service's requests in either order. So it
@@ -257,10 +288,8 @@ Result<AeronMember> read_aeron_member(const AeronDirectories& dirs) {
     if (!led && !dirs.takes_any_role) {
         return refuse(led.error());
     }
-    if (dirs.witness.empty() && !dirs.needs_no_witness) {
-        return refuse({ErrorCode::kGeneric,
-            "its directories cannot show whether the other members have taken later requests: give a follower's clusterDir "
-            "as --witness, or --no-witness if the cluster has no other member"});
+    if (const Status witnessed = check_witnesses(dirs); !witnessed) {
+        return refuse(witnessed.error());
     }
     member.has_led = led.has_value();
     return member;

@@ -4,6 +4,7 @@
 
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "cluster_bridge/aeron_state.h"
 
@@ -12,9 +13,9 @@ namespace fulmar::cli {
 struct AeronDirectories {
     std::string cluster;
     std::string archive;
-    std::string witness;  ///< another member's clusterDir, or empty
+    std::vector<std::string> witnesses;  ///< the clusterDirs of other members
+    std::size_t member_count = 0;        ///< of the old cluster, or 0 if the user has not said it
     bool takes_any_role = false;
-    bool needs_no_witness = false;
 };
 
 struct AeronMember {
@@ -24,7 +25,7 @@ struct AeronMember {
 };
 
 /// errors: the member runs or was not the leader, its last snapshot is not all of its state, a file is
-/// missing or damaged, or no witness shows that the other members have ended too.
+/// missing or damaged, or too few witnesses show that the other members have ended too.
 [[nodiscard]] Result<AeronMember> read_aeron_member(const AeronDirectories& dirs);
 
 }  // namespace fulmar::cli

@@ -175,7 +175,8 @@ bool is_inside(const std::string& inner, const std::string& outer) {
 
 Status write_import(const ImportOptions& options, AeronMember member) {
     if (is_inside(options.dir, options.old.cluster) || is_inside(options.dir, options.old.archive) ||
-        (!options.old.witness.empty() && is_inside(options.dir, options.old.witness))) {
+        std::ranges::any_of(
+            options.old.witnesses, [&](const std::string& each) { return is_inside(options.dir, each); })) {
         return fail(ErrorCode::kGeneric,
             "it is inside an old directory, which must stay as it is: give another --dir");
     }
@@ -230,12 +231,10 @@ Status import_member(const ImportOptions& options) {
     }
     fmt::print(
         "imported the state at position {} of {}: {}, {}, {} of the service, and {} to end\n"
-        "{}Next:\n  {}\n",
+        "Next:\n  {}\n",
         position, base::utc_text(facts.time_ns), base::size_text(static_cast<std::uint64_t>(length)),
         base::count_text(facts.timers, "timer"), base::count_text(facts.messages, "pending message"),
-        base::count_text(facts.sessions, "session"),
-        options.old.witness.empty() ? "No witness has shown that no member has run since that time. " : "",
-        next);
+        base::count_text(facts.sessions, "session"), next);
     return Done{};
 }
 
@@ -252,13 +251,12 @@ Run add_cluster_import(CLI::App& cluster) {
     verb->add_option("--archive-dir", options->old.archive, "the archiveDir of the same member")
         ->type_name("DIR")
         ->required();
-    auto* witness =
-        verb->add_option("--witness", options->old.witness,
-                "a follower's clusterDir, which shows that the cluster has ended at the same snapshot")
-            ->type_name("DIR");
-    verb->add_flag("--no-witness", options->old.needs_no_witness,
-            "do without a witness, because the cluster has one member; what other members have taken later would be lost")
-        ->excludes(witness);
+    verb->add_option("--member-count", options->old.member_count,
+            "how many members the old cluster has; three or four need one witness, and five need two")
+        ->type_name("N");
+    verb->add_option("--witness", options->old.witnesses,
+            "a follower's clusterDir, which shows that the cluster has ended at the same snapshot; may be repeated")
+        ->type_name("DIR");
     verb->add_flag("--any-role", options->old.takes_any_role,
         "accept a member that is not known to have led, although a follower's timers may fire twice or never");
     verb->add_option("--dir", options->dir, "an empty or new directory for the backup")

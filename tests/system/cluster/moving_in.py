@@ -36,7 +36,7 @@ class Import(SystemTest):
         self.term = [each for each in self.entries if each[6] == TERM][-1]
         self.service, self.module = self.entries[-2:]
 
-    def attempt(self, *more, witness=('--no-witness',)):
+    def attempt(self, *more, witness=('--member-count', 1)):
         (self.old / 'cluster/recording.log').write_bytes(b''.join(ENTRY.pack(*each) for each in self.entries))
         return run([FULMAR, 'cluster', 'import', '--cluster-dir', self.old / 'cluster', '--archive-dir', self.old / 'archive',
                     '--dir', self.new, *witness, *more])
@@ -50,6 +50,11 @@ class Import(SystemTest):
         with open(self.old / path, 'r+b') as file:
             file.seek(offset)
             file.write(data)
+
+    def follower(self, member):
+        folder = shutil.copytree(self.old / 'cluster', self.old.with_name(f'follower{member}'))
+        self.patch(folder / 'cluster-mark.dat', 64, struct.pack('<i', member))
+        return folder
 
     def test_three_members_go_on_from_the_sample(self):
         def contents():
@@ -86,22 +91,21 @@ class Import(SystemTest):
         self.patch('cluster/cluster-mark.dat', 16, struct.pack('<q', int(time.time() * 1000)))
         self.assert_not_imported('is running', "ClusterTool's shutdown")
         self.term[3] = -1
-        self.assert_not_imported('no shutdown has ended')
+        self.assert_not_imported('has noted no shutdown')
         self.service[6] = self.module[6] = SNAPSHOT - 2**31
         self.assert_not_imported('requests follow the last valid snapshot')
         self.entries = [self.term]
         self.assert_not_imported('no valid snapshot')
 
     def test_a_leader_that_has_not_noted_the_shutdown_needs_a_witness(self):
-        witness = pathlib.Path(self.scratch, 'witness')
-        witness.mkdir()
+        witness = self.follower(1)
 
         def attempt(entries):
             (witness / 'recording.log').write_bytes(b''.join(ENTRY.pack(*each) for each in entries))
-            return self.attempt(witness=('--witness', witness))
+            return self.attempt(witness=('--member-count', 3, '--witness', witness))
         seen = copy.deepcopy(self.entries)
         self.term[3] = -1
-        self.assert_refused(self.attempt(), 1, 'no shutdown has ended', '--witness')
+        self.assert_refused(self.attempt(), 1, 'has noted no shutdown', '--witness')
         self.assert_refused(attempt(self.entries), 1, 'is no witness')
         self.assert_refused(attempt([[*seen[0][:3], seen[2][3], *seen[0][4:]], *seen[1:3]]), 1, 'but the witness at')
         later_term = [0, 1, seen[0][3], seen[0][3] + 96, 0, -1, TERM]
@@ -112,9 +116,24 @@ class Import(SystemTest):
         self.new = witness.with_name('new')
         self.assertEqual(attempt(seen).returncode, 0)
 
-    def test_a_leader_that_has_noted_a_shutdown_needs_a_witness_too(self):
-        self.assert_refused(self.attempt(witness=()), 1, 'later requests', '--witness', '--no-witness')
+    def test_half_of_the_members_must_show_the_shutdown(self):
+        def attempt(count, *witnesses):
+            return self.attempt(witness=['--member-count', count, *(word for each in witnesses for word in ('--witness', each))])
+        own, first, second, unnamed = (self.follower(member) for member in range(4))
+        (unnamed / 'cluster-mark.dat').unlink()
+        self.assert_refused(self.attempt(witness=()), 1, 'later requests', '--member-count')
+        self.assert_refused(attempt(3), 1, 'later requests', '1 follower as --witness')
+        self.assert_refused(attempt(3, own), 1, 'given twice')
+        self.assert_refused(attempt(3, unnamed), 1, 'no cluster-mark.dat')
+        self.assert_refused(attempt(5, first), 1, '2 followers')
+        self.assert_refused(attempt(5, first, first), 1, 'given twice')
+        went_on = self.follower(4)
+        with open(went_on / 'recording.log', 'ab') as entries:
+            entries.write(ENTRY.pack(0, 1, self.term[3], self.term[3] + 96, 0, -1, TERM))
+        for witnesses in (first, went_on), (went_on, first):
+            self.assert_refused(attempt(5, *witnesses), 1, 'but the witness at')
         self.assertFalse(self.new.exists())
+        self.assertEqual(attempt(5, first, second).returncode, 0)
 
     def test_only_a_leaders_timers_are_trusted(self):
         self.patch('cluster/cluster-mark.dat', 64, struct.pack('<i', 2))
