@@ -24,6 +24,11 @@ constexpr Duration kQueuedFor = seconds(1);
 constexpr Duration kOutsidePatience = seconds(3);
 /// While others wait for a place, a client has only so long to answer its challenge.
 constexpr Duration kChallengeHoldsFor = milliseconds(250);
+/// Its stream has only so long to connect.
+constexpr Duration kUnreachedHoldsFor = milliseconds(500);
+/// A source with so many open requests floods. Its next ones get to the outside authenticator only while that
+/// has fewer questions than this, since others wait behind them there.
+constexpr std::size_t kFloodRank = 16;
 constexpr std::size_t kQueuedCredentialsMax = 4096;
 constexpr std::int32_t kMajorShift = 16;
 constexpr std::size_t kPrincipalMax = 4096;
@@ -58,10 +63,11 @@ void ClientConnects::on_request(const sbe::Decoder<SessionConnectRequest>& reque
     const LinkPeer* peer, Instant now) {
     take_queued(now);
     const auto is_same_source = [source](const auto& each) { return each->source == source; };
-    const bool is_alone =
-        std::ranges::none_of(pending_, is_same_source) && std::ranges::none_of(queued_, is_same_source);
-    if (!has_place(is_alone) && (queued_.size() >= kQueuedMax ||
-                                    request.data<"encodedCredentials">().size() > kQueuedCredentialsMax)) {
+    const auto rank =
+        std::min(kFloodRank, static_cast<std::size_t>(std::ranges::count_if(pending_, is_same_source) +
+                                                      std::ranges::count_if(queued_, is_same_source)));
+    if (!has_place(rank) && (queued_.size() >= kQueuedMax + (rank == 0 ? kReservedPlaces : 0) ||
+                                request.data<"encodedCredentials">().size() > kQueuedCredentialsMax)) {
         return note_dropped();
     }
     // One tenant must not take all places.
@@ -94,19 +100,14 @@ void ClientConnects::on_request(const sbe::Decoder<SessionConnectRequest>& reque
     pending->credentials = copy(request.data<"encodedCredentials">());
     pending->deadline = now + kConnectPatience;
     pending->source = source;
-    pending->is_alone = is_alone;
-    if (has_place(is_alone)) {
-        admit(std::move(pending));
-    } else {
-        const auto place = is_alone ? std::ranges::find(queued_, false, &Pending::is_alone) : queued_.end();
-        queued_.insert(place, std::move(pending));
-    }
+    pending->rank = rank;
+    queued_.insert(std::ranges::upper_bound(queued_, rank, {}, &Pending::rank), std::move(pending));
+    take_queued(now);
 }
 
-void ClientConnects::admit(std::unique_ptr<Pending> pending) {
-    pending->egress =
-        streams_.open(session_way(options_, pending->response_channel).channel, pending->response_stream_id);
-    pending_.push_back(std::move(pending));
+bool ClientConnects::has_place(std::size_t rank) const {
+    const std::size_t reserve = rank == 0 ? kReservedPlaces : rank < kFloodRank ? kReservedPlaces / 2 : 0;
+    return pending_.size() < kPendingMax + reserve;
 }
 
 void ClientConnects::note_dropped() {
@@ -117,14 +118,17 @@ void ClientConnects::note_dropped() {
 
 void ClientConnects::take_queued(Instant now) {
     for (; !queued_.empty(); queued_.pop_front()) {
-        if (now > queued_.front()->deadline - kConnectPatience + kQueuedFor) {
+        Pending& next = *queued_.front();
+        if (now > next.deadline - kConnectPatience + kQueuedFor) {
             note_dropped();
             continue;
         }
-        if (!has_place(queued_.front()->is_alone)) {
+        if (!has_place(next.rank)) {
             return;
         }
-        admit(std::move(queued_.front()));
+        next.egress =
+            streams_.open(session_way(options_, next.response_channel).channel, next.response_stream_id);
+        pending_.push_back(std::move(queued_.front()));
     }
 }
 
@@ -202,9 +206,10 @@ bool ClientConnects::await_outside(Pending& pending, Instant now) {
         outside_->on_unanswered();
         answer(pending, {log_.term(), options_.id, true}, EventCode::kAuthenticationRejected,
             "the cluster's authenticator has not answered in time: try again");
-    } else if (before == State::kToAsk &&
+    } else if (before == State::kToAsk && (pending.rank < kFloodRank || asked_ < kFloodRank) &&
                outside_->ask(pending.authentication_id, pending.was_challenged, pending.credentials)) {
         pending.state = State::kAsked;
+        ++asked_;
     }
     return pending.state != before;
 }
@@ -275,6 +280,7 @@ bool ClientConnects::open(Pending& pending) {
 
 int ClientConnects::advance(Pending& pending, Instant now, const Leadership& leadership) {
     if (!pending.egress->is_connected()) {
+        pending.opened_at = pending.egress->is_opening() ? Instant::never() : earlier(pending.opened_at, now);
         // A client behind NAT asks twice, and only its second request gets an answer.
         if (now > pending.deadline && reached_at_ < pending.deadline - kConnectPatience) {
             first_unreached_ = now - last_unreached_ > kUnreachedFor ? now : earlier(first_unreached_, now);
@@ -334,6 +340,7 @@ int ClientConnects::poll(
     next_session_id_ = std::max(next_session_id_, next_id);
     sessions_ = open_sessions + static_cast<std::size_t>(std::count_if(pending_.begin(), pending_.end(),
                                     [](const auto& pending) { return pending->state == State::kLogged; }));
+    asked_ = static_cast<std::size_t>(std::ranges::count(pending_, State::kAsked, &Pending::state));
     int work = 0;
     for (const auto& pending : pending_) {
         work += pending->egress->poll() + advance(*pending, now, leadership);
@@ -342,29 +349,30 @@ int ClientConnects::poll(
         const bool was_told = pending->state == State::kAnswered && pending->egress->is_clear();
         return pending->egress->is_broken() || now > pending->deadline || was_told;
     });
-    if (outside_ != nullptr && !queued_.empty()) {
-        make_room(now);
-    }
+    make_room(now);
     return work;
 }
 
-/// An outside authenticator may challenge anybody, so strangers could hold all places. A request that is
-/// alone gives way only to another such one, unless those hold all places.
+/// An outside authenticator may challenge anybody, so strangers could hold all places. Fulmar's own clients
+/// ask again until a place is free, but stock ones ask only once.
+bool ClientConnects::is_stalled(const Pending& pending, Instant now) const {
+    if (pending.egress->is_connected()) {
+        return outside_ != nullptr && pending.state == State::kChallenged &&
+               now - pending.asked_at > kChallengeHoldsFor;
+    }
+    return options_.make_external && pending.opened_at < now - kUnreachedHoldsFor;
+}
+
+/// A stalled request gives way to a queued one whose rank is not higher.
 void ClientConnects::make_room(Instant now) {
-    const auto drop_challenged = [&](bool is_alone, std::ptrdiff_t wanted) {
-        std::erase_if(pending_, [&](const auto& pending) {
-            const bool gives_way = wanted > 0 && pending->is_alone == is_alone &&
-                                   pending->state == State::kChallenged &&
-                                   now - pending->asked_at > kChallengeHoldsFor;
-            wanted -= gives_way ? 1 : 0;
-            return gives_way;
-        });
-    };
-    drop_challenged(false, std::ssize(queued_));
-    if (!has_place(false) && std::ranges::all_of(pending_, &Pending::is_alone)) {
-        drop_challenged(true, std::ssize(queued_));
-    } else if (!has_place(true)) {
-        drop_challenged(true, std::ranges::count_if(queued_, &Pending::is_alone));
+    const auto dispensability = [&](const auto& each) { return is_stalled(*each, now) ? each->rank + 1 : 0; };
+    for (take_queued(now); !queued_.empty(); take_queued(now)) {
+        const auto victim = std::ranges::max_element(pending_, {}, dispensability);
+        if (dispensability(*victim) <= queued_.front()->rank) {
+            return;
+        }
+        pending_.erase(victim);
+        note_dropped();
     }
 }
 

@@ -4,8 +4,8 @@
 /// A session is there when the log says so: its client hears OK after a quorum has it.
 /// threads: the member's.
 /// bounds: kPendingMax requests have a stream at a time, and kQueuedMax more wait for one. A further client is
-/// not answered, and tries again. kReservedPlaces more are for requests that are alone in their ingress
-/// stream, so a client that floods keeps no other one out.
+/// not answered, and tries again. Requests from quiet ingress streams come first, and have up to
+/// kReservedPlaces more, so a client that floods keeps no other one out.
 /// source: Aeron 1.53, connecting to a cluster.
 #pragma once
 
@@ -89,7 +89,7 @@ class ClientConnects {
         std::int64_t correlation_id = 0;
         std::int64_t authentication_id = 0;
         std::int64_t source = 0;
-        bool is_alone = false;  ///< No other request of its source was open when it came.
+        std::size_t rank = 0;  ///< how many requests of its source were open when it came, up to kFloodRank
         std::int32_t version = 0;
         std::int32_t response_stream_id = 0;
         std::string response_channel;  ///< as the log is to have it
@@ -103,14 +103,13 @@ class ClientConnects {
         SessionId session_id = -1;
         Instant deadline;
         Instant asked_at;
+        Instant opened_at = Instant::never();  ///< when the driver had made its stream
     };
 
-    [[nodiscard]] bool has_place(bool is_alone) const {
-        return pending_.size() < kPendingMax + (is_alone ? kReservedPlaces : 0);
-    }
-    /// Opens streams for the oldest queued requests, as far as there is room.
+    [[nodiscard]] bool has_place(std::size_t rank) const;
+    [[nodiscard]] bool is_stalled(const Pending& pending, Instant now) const;
+    /// Opens streams for the first queued requests, as far as there is room.
     void take_queued(Instant now);
-    void admit(std::unique_ptr<Pending> pending);
     void make_room(Instant now);
     void note_dropped();
     [[nodiscard]] int advance(Pending& pending, Instant now, const Leadership& leadership);
@@ -135,6 +134,7 @@ class ClientConnects {
     Instant first_unreached_ = Instant::never();
     Instant last_unreached_{};
     std::int64_t authentications_ = 0;
+    std::size_t asked_ = 0;  // questions that the outside authenticator has yet to answer
     SessionId next_session_id_ = 1;
     std::size_t sessions_ = 0;  // open, or put into the log to be so
 };

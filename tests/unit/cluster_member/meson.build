@@ -1,7 +1,7 @@
 unit_groups += {
     'cluster_member': {
         'files': files(
-            'backup_health_test.cc', 'backup_refusals_test.cc', 'catchup_holds_test.cc',
+            'backup_health_test.cc', 'backup_refusals_test.cc', 'catchup_holds_test.cc', 'client_connects_test.cc',
             'client_sessions_test.cc', 'health_facts_test.cc', 'learner_pace_test.cc', 'member_addresses_test.cc', 'quorum_clock_test.cc',
             'slice_schedule_test.cc', 'standings_test.cc', 'state_hashes_test.cc', 'time_counts_test.cc',
             'peer_histories_test.cc', 'zone_move_test.cc', 'zone_takeover_test.cc', 'zone_watch_test.cc'),
