@@ -250,12 +250,13 @@ Status Bridge::watch_container() {
 }
 
 void Bridge::watch_disks() {
-    const auto needs_them = [](const cluster::PeerHealth& peer) {
-        return (peer.layer_state & cluster::kNeedsEmptySnapshots) != 0;
-    };
+    for (const cluster::PeerHealth& peer : member_.health.health().peers) {
+        if (peer.answers || peer.standing == cluster::Standing::kRemoved) {
+            empty_.on_peer(peer.id, (peer.layer_state & cluster::kNeedsEmptySnapshots) != 0);
+        }
+    }
     const cluster::LogForBackups log = member_.snapshots.log_for_backups();
-    empty_.on_disk(log.begin, log.end, member_.snapshots.log_room(), member_.options.snapshot_interval,
-        std::ranges::any_of(member_.health.health().peers, needs_them));
+    empty_.on_disk(log.begin, log.end, member_.snapshots.log_room(), member_.options.snapshot_interval);
 }
 
 int Bridge::poll(Instant now) {

@@ -6,10 +6,12 @@
 #include <algorithm>
 #include <cstdint>
 #include <optional>
+#include <set>
 #include <string_view>
 
 #include "cluster_bridge/snapshot_frames.h"
 #include "cluster_member/container_signs.h"
+#include "raft/types.h"
 
 namespace fulmar::bridge {
 
@@ -24,14 +26,20 @@ class EmptySnapshots {
     /// It gets each record of the snapshot that the member loads.
     void on_record(Bytes record) { has_accepted_ = may_lack_state(record, has_accepted_); }
     void on_loaded(bool is_empty) { is_newest_empty_ = is_empty; }
-    /// room: how much log the disk can hold. is_needed_by_peer: is_needed() of another member.
-    void on_disk(std::int64_t log_begin, std::int64_t log_end, std::int64_t room, std::int64_t interval,
-        bool is_needed_by_peer) {
+    /// room: how much log the disk can hold.
+    void on_disk(std::int64_t log_begin, std::int64_t log_end, std::int64_t room, std::int64_t interval) {
         const std::int64_t length = log_end - log_begin;
         // No log is freed before the second snapshot from now.
         is_log_too_long_ = length > std::min(room / 2, kLogMax) || (room - length) / 3 < interval;
         is_log_whole_ = log_begin == 0;
-        is_needed_by_peer_ = is_needed_by_peer;
+    }
+    /// needs_them: is_needed() of that member. It holds while that one is away, since its disk may be full.
+    void on_peer(raft::MemberId id, bool needs_them) {
+        if (needs_them) {
+            needy_.insert(id);
+        } else {
+            needy_.erase(id);
+        }
     }
 
     /// Returns why the snapshot that the container has just written must not be stored, or an empty text.
@@ -57,7 +65,7 @@ class EmptySnapshots {
         if (setting_.has_value()) {
             return *setting_ ? kCounts : kNever;
         }
-        return is_needed() || is_needed_by_peer_ ? kCounts : kNotYet;
+        return is_needed() || !needy_.empty() ? kCounts : kNotYet;
     }
     /// An automatic one has counted, and no snapshot since has had state.
     [[nodiscard]] bool has_accepted() const { return has_accepted_; }
@@ -70,7 +78,7 @@ class EmptySnapshots {
     bool has_accepted_ = false;
     bool is_log_too_long_ = false;
     bool is_log_whole_ = true;
-    bool is_needed_by_peer_ = false;
+    std::set<raft::MemberId> needy_;
 };
 
 }  // namespace fulmar::bridge

@@ -277,8 +277,9 @@ void ClientSessions::dismiss(SessionId id, std::unique_ptr<Egress> egress, std::
             .template set<"version">(kClientProtocolVersion);
         event.template data<"detail">(detail);
     });
-    const Instant connects_until = egress->is_connected() ? Instant{} : next_check_ + kSilentAfter;
-    leaving_.push_front({std::move(egress), next_check_ + options_.session_timeout, connects_until});
+    const Instant deadline = next_check_ + options_.session_timeout;
+    const Instant connects_until = egress->is_connected() ? Instant{} : deadline;
+    leaving_.push_front({std::move(egress), deadline, connects_until});
 }
 
 void ClientSessions::note_closed(const SessionTable::Opening& opening, std::int64_t time_ns) {

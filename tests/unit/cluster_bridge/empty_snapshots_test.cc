@@ -21,13 +21,13 @@ bool takes_commanded(EmptySnapshots& rule) {
 
 TEST_CASE("empty snapshots: by default they count from half of the disk on, until one has state") {
     EmptySnapshots rule(std::nullopt);
-    rule.on_disk(0, 500, kRoom, kInterval, false);
+    rule.on_disk(0, 500, kRoom, kInterval);
     CHECK_FALSE(takes_automatic(rule));
     CHECK_FALSE(rule.is_risky());
-    rule.on_disk(0, 501, kRoom, kInterval, false);
+    rule.on_disk(0, 501, kRoom, kInterval);
     CHECK(takes_automatic(rule));
     CHECK(rule.is_risky());
-    rule.on_disk(500, 520, kRoom, kInterval, false);
+    rule.on_disk(500, 520, kRoom, kInterval);
     CHECK(rule.is_needed());
     CHECK(rule.judge(false, false).empty());
     CHECK_FALSE(rule.is_needed());
@@ -36,33 +36,36 @@ TEST_CASE("empty snapshots: by default they count from half of the disk on, unti
 
 TEST_CASE("empty snapshots: a small disk keeps room for the snapshots that free it") {
     EmptySnapshots rule(std::nullopt);
-    rule.on_disk(0, 10, 40, kInterval, false);
+    rule.on_disk(0, 10, 40, kInterval);
     CHECK_FALSE(rule.is_needed());
-    rule.on_disk(0, 10, 39, kInterval, false);
+    rule.on_disk(0, 10, 39, kInterval);
     CHECK(rule.is_needed());
 }
 
 TEST_CASE("empty snapshots: a shortage that has cost no log leaves no trace") {
     EmptySnapshots rule(std::nullopt);
-    rule.on_disk(0, 100, 100, kInterval, false);
+    rule.on_disk(0, 100, 100, kInterval);
     CHECK(takes_automatic(rule));
-    rule.on_disk(0, 100, kRoom, kInterval, false);
+    rule.on_disk(0, 100, kRoom, kInterval);
     CHECK_FALSE(takes_automatic(rule));
 }
 
 TEST_CASE("empty snapshots: the log is bounded on a large disk, and without automatic snapshots") {
     EmptySnapshots rule(std::nullopt);
-    rule.on_disk(0, EmptySnapshots::kLogMax, INT64_MAX, 0, false);
+    rule.on_disk(0, EmptySnapshots::kLogMax, INT64_MAX, 0);
     CHECK_FALSE(rule.is_needed());
-    rule.on_disk(0, EmptySnapshots::kLogMax + 1, INT64_MAX, 0, false);
+    rule.on_disk(0, EmptySnapshots::kLogMax + 1, INT64_MAX, 0);
     CHECK(rule.is_needed());
 }
 
 TEST_CASE("empty snapshots: another member's need is followed, and is not passed on") {
     EmptySnapshots rule(std::nullopt);
-    rule.on_disk(0, 0, kRoom, kInterval, true);
+    rule.on_peer(1, true);
+    rule.on_peer(2, false);
     CHECK((rule.emptiness() == cluster::Emptiness::kCounts));
     CHECK_FALSE(rule.is_needed());
+    rule.on_peer(1, false);
+    CHECK_FALSE(takes_automatic(rule));
 }
 
 TEST_CASE("empty snapshots: a commanded one counts by default, and the next automatic one does not") {
@@ -74,7 +77,8 @@ TEST_CASE("empty snapshots: a commanded one counts by default, and the next auto
 
 TEST_CASE("empty snapshots: the setting wins over disks and commands") {
     EmptySnapshots never(false);
-    never.on_disk(0, kRoom, kRoom, kInterval, true);
+    never.on_disk(0, kRoom, kRoom, kInterval);
+    never.on_peer(1, true);
     CHECK_FALSE(takes_automatic(never));
     CHECK_FALSE(takes_commanded(never));
     CHECK_FALSE(never.is_needed());
