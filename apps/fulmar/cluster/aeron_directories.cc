@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 #include <set>
+#include <utility>
 
 #include "apps/fulmar/archive_directory.h"
 #include "apps/fulmar/archive_storage.h"
@@ -84,10 +85,9 @@ Result<bridge::AeronSnapshot> witnessed_snapshot(const AeronDirectories& dirs) {
             return refuse(seen.error().message);
         }
         const auto mark = mark_in(witness);
-        if (mark ? !members.insert(mark->member).second : !dirs.takes_any_role) {
-            return refuse(
-                mark ? "its member is given twice: give the clusterDir of another member"
-                     : "no cluster-mark.dat names its member: copy that file too, or add --any-role");
+        if (!mark || !members.insert(mark->member).second) {
+            return refuse(mark ? "its member is given twice: give the clusterDir of another member"
+                               : "no cluster-mark.dat names its member: copy that file too");
         }
         found = snapshot_in(dirs.cluster, "--cluster-dir", *seen);
         if (!found) {
@@ -106,6 +106,14 @@ Status check_witnesses(const AeronDirectories& dirs) {
             fmt::format(
                 "{}: give the number of members as --member-count, and followers' clusterDirs as --witness",
                 kWhy));
+    }
+    if (const auto mark = mark_in(dirs.cluster);
+        mark && std::cmp_greater_equal(mark->member, dirs.member_count) && !dirs.takes_any_role) {
+        return fail(ErrorCode::kGeneric,
+            fmt::format(
+                "its member has the id {}, so the cluster seems to have more members: correct --member-count, or add "
+                "--any-role if the ids have gaps",
+                mark->member));
     }
     if (const std::size_t needed = (dirs.member_count - 1) / 2; dirs.witnesses.size() < needed) {
         return fail(

@@ -124,7 +124,7 @@ class Import(SystemTest):
         self.assert_refused(self.attempt(witness=()), 1, 'later requests', '--member-count')
         self.assert_refused(attempt(3), 1, 'later requests', '1 follower as --witness')
         self.assert_refused(attempt(3, own), 1, 'given twice')
-        self.assert_refused(attempt(3, unnamed), 1, 'no cluster-mark.dat')
+        self.assert_refused(self.attempt('--any-role', witness=('--member-count', 3, '--witness', unnamed)), 1, 'is no witness')
         self.assert_refused(attempt(5, first), 1, '2 followers')
         self.assert_refused(attempt(5, first, first), 1, 'given twice')
         went_on = self.follower(4)
@@ -134,6 +134,12 @@ class Import(SystemTest):
             self.assert_refused(attempt(5, *witnesses), 1, 'but the witness at')
         self.assertFalse(self.new.exists())
         self.assertEqual(attempt(5, first, second).returncode, 0)
+
+    def test_a_members_id_refutes_too_low_a_count(self):
+        log = self.old / 'archive/0-0.rec'
+        self.patch('cluster/cluster-mark.dat', 64, struct.pack('<i', 2))
+        self.patch(log, 32 + 8 + 32, struct.pack('<i', 2))  # the leader in the first term's event
+        self.assert_not_imported('has the id 2', '--member-count')
 
     def test_only_a_leaders_timers_are_trusted(self):
         self.patch('cluster/cluster-mark.dat', 64, struct.pack('<i', 2))
