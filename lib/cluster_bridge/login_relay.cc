@@ -1,5 +1,6 @@
 #include "cluster_bridge/login_relay.h"
 
+#include <algorithm>
 #include <array>
 
 #include "client/offer_again.h"
@@ -54,6 +55,11 @@ std::optional<Decision> LoginRelay::take(std::int64_t id) {
         return std::nullopt;
     }
     return std::move(open_.extract(found).mapped().answer);
+}
+
+std::size_t LoginRelay::backlog() const {
+    return static_cast<std::size_t>(
+        std::ranges::count_if(open_, [](const auto& each) { return !each.second.answer; }));
 }
 
 /// An answer for a login that has ended is no error, since its client may have given up.

@@ -40,6 +40,7 @@ class LoginRelay final : public cluster::OutsideAuthenticator {
     std::int64_t next_id() override { return client_.next_correlation_id(); }
     bool ask(std::int64_t id, bool is_response, Bytes credentials) override;
     std::optional<archive::Authenticator::Decision> take(std::int64_t id) override;
+    [[nodiscard]] std::size_t backlog() const override;
     void on_unanswered() override {
         unanswered_until_ = now_ + kUnansweredShownFor;
         has_decided_ = now_ - decided_at_ < seconds(1);

@@ -340,7 +340,7 @@ int ClientConnects::poll(
     next_session_id_ = std::max(next_session_id_, next_id);
     sessions_ = open_sessions + static_cast<std::size_t>(std::count_if(pending_.begin(), pending_.end(),
                                     [](const auto& pending) { return pending->state == State::kLogged; }));
-    asked_ = static_cast<std::size_t>(std::ranges::count(pending_, State::kAsked, &Pending::state));
+    asked_ = outside_ != nullptr ? outside_->backlog() : 0;
     int work = 0;
     for (const auto& pending : pending_) {
         work += pending->egress->poll() + advance(*pending, now, leadership);

@@ -20,6 +20,8 @@ class OutsideAuthenticator {
         std::int64_t id, bool is_response, std::span<const std::byte> credentials) = 0;
     /// Returns the answer to the last question with this id, once.
     [[nodiscard]] virtual std::optional<archive::Authenticator::Decision> take(std::int64_t id) = 0;
+    /// Returns how many questions it has yet to answer, with those of logins that have ended.
+    [[nodiscard]] virtual std::size_t backlog() const = 0;
     /// A client was rejected, because no answer came in time.
     virtual void on_unanswered() = 0;
     /// A client got no answer, because too many others were logging in.

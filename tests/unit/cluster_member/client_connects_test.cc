@@ -18,6 +18,7 @@ struct Gate final : OutsideAuthenticator {
         using Decision = archive::Authenticator::Decision;
         return challenges ? std::optional(Decision{Decision::Kind::kChallenge, {}}) : std::nullopt;
     }
+    [[nodiscard]] std::size_t backlog() const override { return challenges ? 0 : asked.size(); }
     void on_unanswered() override {}
     void on_dropped() override { ++dropped; }
 
@@ -82,6 +83,12 @@ TEST_CASE("client connects: few of a flood's questions wait before another clien
     at.serve(milliseconds(50));
     CHECK(at.gate.asked.count("good") == 1);
     CHECK(at.gate.asked.count("flood") == 16);
+    at.serve(seconds(3));  // The first questions have expired, and the authenticator still has them.
+    for (int i = 0; i < 100; ++i) {
+        at.request(1, "flood");
+    }
+    at.serve(milliseconds(100));
+    CHECK(at.gate.asked.count("flood") <= 32);
 }
 
 TEST_CASE(
