@@ -194,6 +194,7 @@ class WaysBack(BookTest):
         for process in (command, slow):
             process.kill()
         self.restart_member()
+        await_that(lambda: not self.source('book')['handing_over_to'], 'the end of that hand-over', 30)
         self.hand_over(parked)
         self.assertEqual(self.gateway('later').ask(0), 'position 8')
 
