@@ -1,4 +1,4 @@
-/// What a member knows about a service that runs in a container.
+/// The flags that members with a container exchange, and their rule for empty snapshots.
 /// threads: values.
 #pragma once
 
