@@ -70,7 +70,7 @@ class Bridge final : public cluster::ExternalService {
             (empty_.is_needed() ? cluster::kNeedsEmptySnapshots : 0) |
             (options_.relays_logins && logins_.is_absent() ? cluster::kAuthenticatorIsAbsent : 0);
     }
-    [[nodiscard]] std::optional<bool> stores_snapshot() const override;
+    [[nodiscard]] cluster::SnapshotUse snapshot_use() const override;
     [[nodiscard]] cluster::Emptiness emptiness() const override { return empty_.emptiness(); }
 
     void on_message(const ClusterMessage& /*message*/, ClusterServiceContext& /*context*/) override {}
@@ -166,6 +166,8 @@ class Bridge final : public cluster::ExternalService {
     std::size_t blocks_stored_ = 0;
     bool is_commanded_ = false;
     std::string snapshot_failure_;
+    std::string_view why_spare_;
+    std::int64_t used_spare_ = -1;
 };
 
 // ---- stages
@@ -255,8 +257,12 @@ void Bridge::watch_disks() {
             empty_.on_peer(peer.id, (peer.layer_state & cluster::kNeedsEmptySnapshots) != 0);
         }
     }
-    const cluster::LogForBackups log = member_.snapshots.log_for_backups();
-    empty_.on_disk(log.begin, log.end, member_.snapshots.log_room(), member_.options.snapshot_interval);
+    const cluster::SnapshotKeeper& keeper = member_.snapshots;
+    empty_.on_disk(keeper.log_for_backups().begin, keeper.coming_end(), keeper.log_room(),
+        member_.options.snapshot_interval);
+    if (std::exchange(used_spare_, keeper.used_spare()) != keeper.used_spare()) {
+        empty_.on_spare_used();
+    }
 }
 
 int Bridge::poll(Instant now) {
@@ -423,6 +429,7 @@ void Bridge::on(const sbe::Decoder<CloseSession>& close, Bytes /*rest*/) {
 
 /// Returns why the container's part must not be stored, or an empty text.
 std::string Bridge::judge_snapshot(bool has_thrown) {
+    why_spare_ = {};
     container_.search(*orders_, now_);
     if (has_thrown) {
         container_.on_snapshot_failed();
@@ -433,18 +440,23 @@ std::string Bridge::judge_snapshot(bool has_thrown) {
     if (has_thrown) {
         return "onTakeSnapshot of the Java service has failed: see the container's output";
     }
-    return std::string(empty_.judge(!frames_.has_state(), is_commanded_));
+    const std::string_view refusal = empty_.judge(!frames_.has_state(), is_commanded_);
+    if (empty_.emptiness() == cluster::Emptiness::kNotYet) {
+        why_spare_ = refusal;
+        return {};
+    }
+    return std::string(refusal);
 }
 
 /// A state after an exception must not replace one without.
-std::optional<bool> Bridge::stores_snapshot() const {
+cluster::SnapshotUse Bridge::snapshot_use() const {
     const bool has_thrown = container_.errors() > 0;
     const auto differs = [has_thrown](const cluster::PeerHealth& peer) {
         return peer.standing == cluster::Standing::kVoter &&
                ((peer.layer_state & cluster::kContainerHasThrown) != 0) != has_thrown;
     };
-    return std::ranges::any_of(member_.health.health().peers, differs) ? std::optional(!has_thrown)
-                                                                       : std::nullopt;
+    const bool has_other = std::ranges::any_of(member_.health.health().peers, differs);
+    return {has_other ? std::optional(!has_thrown) : std::nullopt, why_spare_};
 }
 
 bool Bridge::take_snapshot(SnapshotWriter& writer, std::size_t bytes_wanted) {

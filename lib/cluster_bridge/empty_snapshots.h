@@ -26,7 +26,9 @@ class EmptySnapshots {
     /// It gets each record of the snapshot that the member loads.
     void on_record(Bytes record) { has_accepted_ = may_lack_state(record, has_accepted_); }
     void on_loaded(bool is_empty) { is_newest_empty_ = is_empty; }
-    /// room: how much log the disk can hold.
+    /// An automatic one that had failed counts after all.
+    void on_spare_used() { is_newest_empty_ = has_accepted_ = true; }
+    /// log_end: includes what the member has yet to fetch.  room: how much log the disk can hold.
     void on_disk(std::int64_t log_begin, std::int64_t log_end, std::int64_t room, std::int64_t interval) {
         const std::int64_t length = log_end - log_begin;
         // No log is freed before the second snapshot from now.

@@ -3,6 +3,8 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
+#include <string_view>
 
 namespace fulmar::cluster {
 
@@ -16,6 +18,15 @@ enum class Emptiness : std::uint8_t {
     kNever,
     kNotYet,  ///< It does so only for a member that cannot catch up otherwise.
     kCounts,
+};
+
+/// What a member does with the snapshot whose event it has applied.
+struct SnapshotUse {
+    /// Whether it stores its own, or else fetches another's. It is empty where the member's role decides.
+    std::optional<bool> stores{};
+    /// If it is not empty, the snapshot fails for this reason. Its file is kept as the *spare*, which becomes
+    /// a snapshot when empty ones count.
+    std::string_view why_spare{};
 };
 
 }  // namespace fulmar::cluster

@@ -221,6 +221,7 @@ class Member final : private ConsensusHandler, private StateOutput, private Oper
 
     // member_zones.cc
     void watch_standby();
+    void pause_catchup_without_room();
     [[nodiscard]] bool has_lost_standby() const;
     void watch_zones();
     [[nodiscard]] ZoneWatch::View view_of_zones() const;

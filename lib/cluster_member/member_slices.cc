@@ -75,10 +75,12 @@ void Member::gather_health() {
     }) && clients_.ingress().is_deserted();
     facts.has_differences =
         !comparison_.differences().empty() || !membership_.histories.differences().empty();
+    if (health_.has_measured_disk()) {
+        snapshots_.set_disk_free(health().disk_free);
+    }
     watch_outcome();
     watch_standby();
     watch_zones();
-    snapshots_.set_disk_free(health().disk_free);
 }
 
 /// Returns true after the last step.

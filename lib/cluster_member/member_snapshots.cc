@@ -18,9 +18,13 @@ void Member::ask_for_snapshot() {
     }
 }
 
+void Member::pause_catchup_without_room() {
+    streams_.follower().set_paused(snapshots_.copy().is_full() || snapshots_.waits_for_room());
+}
+
 void Member::on_action(ClusterAction action, std::int64_t position) {
     if (action == ClusterAction::kSnapshot) {
-        snapshots_.on_action(position, external_ != nullptr ? external_->stores_snapshot() : std::nullopt);
+        snapshots_.on_action(position, external_ != nullptr ? external_->snapshot_use() : SnapshotUse{});
         is_state_held_ = snapshots_.holds_state();
     }
 }

@@ -30,10 +30,10 @@ void Member::watch_standby() {
             settings.zone_of(peer.id) == options_.zone && (!options_.zone.empty() || is_learner(peer.id));
         return peer.answers && is_near && std::pair(settings.copy_of(peer.id).until, peer.id) > own;
     }));
-    streams_.follower().set_paused(copy.is_full());
+    pause_catchup_without_room();
 
     MemberHealth& facts = health_.facts();
-    facts.waits_for_room = copy.waits_for_room();
+    facts.waits_for_room = copy.waits_for_room() || (snapshots_.waits_for_room() && facts.disk_free >= 0);
     facts.awaits_takeover = marks_.awaits_takeover();
     facts.has_lost_standby = has_lost_standby();
     const auto is_misspelt = [&](const PeerHealth& peer) {

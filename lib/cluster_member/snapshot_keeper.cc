@@ -14,6 +14,8 @@ constexpr std::size_t kStepBytes = 64 * 1024;
 constexpr Duration kTellHeldInterval = milliseconds(100);
 /// For who asked to take a snapshot.
 constexpr Duration kSnapshotReaderTimeout = seconds(2);
+/// It outlives a restart, since a member may need it before a quorum can commit anything.
+constexpr const char* kSpareName = "state.spare";
 
 }  // namespace
 
@@ -57,11 +59,13 @@ int SnapshotKeeper::poll(Instant now, const raft::Order& order) {
     const bool was_held = holds_state();
     if (loading_ != nullptr) {
         load();
-    } else if (is_wished_ && output_ == nullptr) {
+    } else if (is_wished_ && output_ == nullptr && spare_ == nullptr) {
         begin_to_take();
     }
     if (output_ != nullptr) {
         take();
+    } else if (spare_ != nullptr || (may_have_spare_ && emptiness_ == Emptiness::kCounts)) {
+        use_spare();
     }
     const int work = server_.poll(now) + fetch_.poll(now);
     if (join_head_ != nullptr) {
@@ -112,13 +116,17 @@ void SnapshotKeeper::load() {
 
 // ---- taking
 
-void SnapshotKeeper::on_action(std::int64_t position, std::optional<bool> stores) {
+void SnapshotKeeper::on_action(std::int64_t position, const SnapshotUse& use) {
     FULMAR_SIM_ASSERT(loading_ == nullptr && encoder_ == nullptr,
         "nothing is applied while the state is loaded or written");
     last_action_ = position;
     action_time_ns_ = state_.time_ns();
     const bool has_others = node_.membership().voters() > 1;
-    is_wished_ = stores.value_or(node_.role() != raft::Role::kLeader || !has_others);
+    why_spare_ = use.why_spare;
+    may_have_spare_ = false;
+    // A member that lacks room may be the only other one that is left, so a leader needs a spare too.
+    is_wished_ =
+        use.stores.value_or(node_.role() != raft::Role::kLeader || !has_others || !why_spare_.empty());
 }
 
 void SnapshotKeeper::begin_to_take() {
@@ -128,7 +136,8 @@ void SnapshotKeeper::begin_to_take() {
         "a snapshot holds only what is committed");
     is_wished_ = false;
     taken_ = FULMAR_PLANTED(kSnapshotMisplaced) ? last_action_ : state_.position();
-    output_ = std::make_unique<SnapshotOutput>(storage_, unfinished_snapshot_name("taken"));
+    output_ = std::make_unique<SnapshotOutput>(
+        storage_, why_spare_.empty() ? unfinished_snapshot_name("taken") : kSpareName);
     const auto& named = state_.membership();
     encoder_ = std::make_unique<SnapshotEncoder>(
         *output_, SnapshotHead{taken_, state_.term(), named ? named->membership : first_membership_});
@@ -160,10 +169,32 @@ void SnapshotKeeper::take() {
 
 void SnapshotKeeper::put_taken() {
     const auto output = std::exchange(output_, nullptr);
-    if (!output->error()) {
+    if (output->error()) {
+        note_failure(*output->error());
+    } else if (output->name() != kSpareName) {
         shelf_.put(output->name(), taken_);
     } else {
-        note_failure(*output->error());
+        may_have_spare_ = true;
+        note_failure({ErrorCode::kGeneric,
+            "the snapshot at log position " + std::to_string(taken_) + " has failed, because " + why_spare_});
+    }
+}
+
+/// The file may be absent, unfinished, or from before an install or a recovery.
+void SnapshotKeeper::use_spare() {
+    if (spare_ == nullptr) {
+        spare_ = std::make_unique<SnapshotInput>(storage_, kSpareName);
+    }
+    spare_->poll();
+    if (!spare_->is_done() || shelf_.is_busy()) {
+        return;
+    }
+    const auto spare = std::exchange(spare_, nullptr);
+    const SnapshotHead& head = spare->head();
+    if (std::exchange(may_have_spare_, false) && !spare->error() && head.position > shelf_.newest() &&
+        head.position <= node_.durable() && is_of_this_log(head)) {
+        used_spare_ = head.position;
+        shelf_.put(kSpareName, used_spare_);
     }
 }
 

@@ -10,6 +10,8 @@
 ///   member is opened again from its directory (is_installed). Where claims keep older log, it fetches the
 ///   snapshot at the start of that log, and catches up from there. A permanent learner keeps its own log
 ///   meanwhile (StandbyCopy).
+/// - A member with a container also installs one if the leader's log is too long for its disk, since the
+///   others may keep all of their log (SnapshotUse).
 ///
 /// threads: the member's.  errors: error(), which stays: the state is of no use any more. What else fails is
 /// told to on_error and done again.
@@ -71,8 +73,10 @@ class SnapshotKeeper {
     /// writes the last one does not stop the log; it is taken later.
     [[nodiscard]] bool holds_state() const;
     [[nodiscard]] bool is_writing() const { return output_ != nullptr; }
-    /// The log has come to a SNAPSHOT action. stores: see ExternalService::stores_snapshot().
-    void on_action(std::int64_t position, std::optional<bool> stores = {});
+    /// The log has come to a SNAPSHOT action.
+    void on_action(std::int64_t position, const SnapshotUse& use);
+    /// Returns the position of the last spare that has become a snapshot, or -1.
+    [[nodiscard]] std::int64_t used_spare() const { return used_spare_; }
     /// While the newest snapshot is empty, none replaces any log, unless empty ones count.
     void set_emptiness(bool is_newest_empty, Emptiness emptiness) {
         is_newest_empty_ = is_newest_empty && emptiness != Emptiness::kCounts;
@@ -93,6 +97,12 @@ class SnapshotKeeper {
     }
     /// The leader's log begins at `position`, behind the end of ours.
     void on_refusal(std::int64_t position) { needed_ = position; }
+    /// Call it only for a member with a container.
+    void on_leader_end(std::int64_t position) { leader_end_ = position; }
+    /// Returns where the log ends when this member has caught up.
+    [[nodiscard]] std::int64_t coming_end() const { return std::max(log_.end(), leader_end_); }
+    /// The leader's log would fill the disk, or the disk has not been measured. No catch-up may run.
+    [[nodiscard]] bool waits_for_room() const;
     /// False: it is none of JoinMessages.
     [[nodiscard]] bool on_message(const Direction& way, std::span<const std::byte> message);
 
@@ -124,6 +134,7 @@ class SnapshotKeeper {
     }
     /// The log is kept for the layer only while the disk has its reserve. -1: the space is not known.
     void set_disk_free(std::int64_t bytes) {
+        is_disk_measured_ = true;
         if (std::exchange(disk_free_, bytes) != bytes) {
             length_at_free_ = log_.end() - log_.begin_position();
         }
@@ -137,6 +148,7 @@ class SnapshotKeeper {
     void begin_to_take();
     void take();
     void put_taken();
+    void use_spare();
     void note_failure(const Error& error);
     void poll_shelf();
     void tell(Instant now);
@@ -163,6 +175,8 @@ class SnapshotKeeper {
     void on(raft::MemberId from, const sbe::Decoder<Joining>& joining);
     void on(raft::MemberId from, const sbe::Decoder<OlderSnapshotRequest>& request);
     void read_join_head();
+    [[nodiscard]] bool is_behind_beyond(std::int64_t room) const;
+    [[nodiscard]] bool skips_log() const;
     [[nodiscard]] bool lacks(std::int64_t position) const;
     void fetch(Instant now, const raft::Order& order);
     template <class HasIt>
@@ -200,9 +214,15 @@ class SnapshotKeeper {
     std::int64_t newest_time_ns_ = 0;
     std::string failure_;
     std::int64_t disk_free_ = -1;
+    bool is_disk_measured_ = false;
     std::int64_t length_at_free_ = 0;  // of the log, when disk_free_ was measured
     std::unique_ptr<SnapshotOutput> output_;
     std::unique_ptr<SnapshotEncoder> encoder_;
+
+    std::string why_spare_;  // of the last action
+    bool may_have_spare_ = true;
+    std::unique_ptr<SnapshotInput> spare_;
+    std::int64_t used_spare_ = -1;
 
     std::map<raft::MemberId, std::int64_t> held_;  // by others
     std::vector<std::int64_t> positions_;          // room for counted()
@@ -221,6 +241,7 @@ class SnapshotKeeper {
     raft::MemberId asked_ = raft::kNobody;
     std::int64_t older_asked_ = -1;
     std::int64_t needed_ = -1;
+    std::int64_t leader_end_ = 0;
     std::int64_t join_at_ = -1;  // as the leader has told it
     raft::MemberId join_told_by_ = raft::kNobody;
     Install install_ = Install::kNone;

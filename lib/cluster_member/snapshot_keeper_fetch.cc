@@ -40,7 +40,7 @@ void SnapshotKeeper::on(raft::MemberId from, const sbe::Decoder<OlderSnapshotReq
 
 void SnapshotKeeper::on(raft::MemberId from, const sbe::Decoder<JoinAt>& at) {
     if (from == node_.leader()) {
-        join_at_ = at.get<"position">();
+        join_at_ = skips_log() ? -1 : at.get<"position">();
         join_told_by_ = from;
     }
 }
@@ -78,6 +78,25 @@ void SnapshotKeeper::read_join_head() {
 
 // ---- what others have
 
+/// The leader has asked for two snapshots beyond this log, and its log does not fit into `room`.
+bool SnapshotKeeper::is_behind_beyond(std::int64_t room) const {
+    return emptiness_ != Emptiness::kNever && options_.snapshot_interval > 0 &&
+           (leader_end_ - log_.end()) / 2 > options_.snapshot_interval &&
+           leader_end_ - log_.begin_position() > room;
+}
+
+/// It wants the newest snapshot, although the leader may still have the log, and whatever claims keep there.
+bool SnapshotKeeper::skips_log() const {
+    return emptiness_ == Emptiness::kCounts && is_behind_beyond(log_room());
+}
+
+bool SnapshotKeeper::waits_for_room() const {
+    if (disk_free_ < 0) {
+        return !is_disk_measured_ && is_behind_beyond(0);
+    }
+    return is_behind_beyond(length_at_free_ + disk_free_ - options_.segment_length);
+}
+
 /// One that the log here cannot do without, or a copy of one that was not taken here.
 bool SnapshotKeeper::lacks(std::int64_t position) const {
     const bool is_taking = holds_state() || output_ != nullptr || shelf_.is_busy();
@@ -90,7 +109,7 @@ void SnapshotKeeper::fetch(Instant now, const raft::Order& order) {
     if (order.kind == raft::Order::Kind::kInstall) {
         needed_ = order.position;
     } else if (log_.end() >= needed_) {
-        needed_ = -1;
+        needed_ = skips_log() ? log_.end() + 1 : -1;
     }
     const raft::MemberId leader = node_.leader() != raft::kNobody ? node_.leader() : join_told_by_;
     std::optional<std::int64_t> older;

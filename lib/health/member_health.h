@@ -225,7 +225,7 @@ struct MemberHealth {
     bool has_similar_zones = false;  ///< This member leads, and two zones' names differ only in case.
     /// This member leads fewer than three voters, and its zone has the learners to make them three.
     bool has_learner_in_zone = false;
-    bool waits_for_room = false;   ///< See StandbyCopy.
+    bool waits_for_room = false;   ///< See StandbyCopy and SnapshotKeeper.
     bool awaits_takeover = false;  ///< See MarkKeeper.
     /// A backup's claim is from before the last recovery or restore.
     bool has_inherited_backup = false;
@@ -387,7 +387,7 @@ inline constexpr auto kHealthFacts = std::to_array<HealthFact>({
         "1 while a leader knows two zones whose names differ only in case.",
         {.trouble = health::Kind::kZonesSimilar}},
     {&MemberHealth::waits_for_room, 7568, "Cluster waits for room", "fulmar_cluster_waits_for_room",
-        "1 while a learner has no room for a newer log beside its usable one.",
+        "1 while a member has no room for a newer log beside the one that it keeps.",
         {.trouble = health::Kind::kWaitsForRoom, .add_figures = add_free_space}},
     {&MemberHealth::awaits_takeover, 7569, "Cluster awaits takeover", "fulmar_cluster_awaits_takeover",
         "1 while a member is marked for a takeover, and has not joined the new history.",

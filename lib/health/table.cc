@@ -248,8 +248,9 @@ constexpr auto kTable = std::to_array<KindRow>({
         "{it} is marked for a takeover that has not finished, so it follows no other zone",
         "finish that with `fulmar cluster takeover --to ZONE`, or add --abort to undo it"},
     {Kind::kWaitsForRoom, "waits_for_room", kWarning, kMember, "fulmar_troubles", "FulmarTroubleLasts",
-        "{it} has its zone's newest usable log, and no room to catch up beside that[[, with {free} free]]",
-        "give its disk more space, or wait until another member of its zone has caught up"},
+        "{it} keeps its log, and has no room to catch up beside that[[, with {free} free]]",
+        "give its disk more space; a standby also goes on when another member of its zone has caught up, and a "
+        "Java service when another member has a recent snapshot"},
     {Kind::kRingMissing, "ring_missing", kWarning, kMember, "fulmar_cluster_ring_missing",
         "FulmarClusterRingMissing", "{it} cannot make its member.ring, so commands take longer",
         "check its disk and free space; <errors> has the reason"},

@@ -22,9 +22,11 @@ class DiskRoom final : public archive::StorageUser {
     }
     /// Returns -1 while it is not known.  units: bytes
     [[nodiscard]] std::int64_t free() const { return free_; }
+    [[nodiscard]] bool has_answer() const { return has_answer_; }
 
     void on_storage(port::StorageCompletion& completion) override {
         is_asked_ = false;
+        has_answer_ = true;
         free_ = completion.ok() ? static_cast<std::int64_t>(completion.value) : -1;
     }
 
@@ -32,6 +34,7 @@ class DiskRoom final : public archive::StorageUser {
     archive::StorageHub& storage_;
     Instant ask_at_{};
     bool is_asked_ = false;
+    bool has_answer_ = false;
     std::int64_t free_ = -1;
 };
 

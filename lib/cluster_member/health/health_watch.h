@@ -54,6 +54,7 @@ class HealthWatch {
     /// the other parts have written their facts().
     void publish(Instant now);
     [[nodiscard]] HealthCounters& counters() { return counters_; }
+    [[nodiscard]] bool has_measured_disk() const { return disk_.has_answer(); }
     /// See PeerHistories::is_left_behind().
     void set_left_behind(bool is_left_behind) { is_left_behind_ = is_left_behind; }
     /// See PeerSettings::was_removed().

@@ -3,6 +3,7 @@ import contextlib
 import os
 import pathlib
 import re
+import shutil
 import signal
 import socket
 import tarfile
@@ -28,6 +29,11 @@ class ContainerTest(SystemTest):
         cluster.await_answers()
         cluster.await_whole()
         return cluster
+
+    def writing_nothing(self, **settings):
+        cluster = self.cluster(1, **settings)
+        (cluster.folder(cluster.members[0]) / 'write-nothing').touch()
+        return cluster, cluster.members[0]
 
     def await_verdict(self, cluster, member, *words):
         await_that(lambda: all(word in cluster.fulmar(member, 'status').stdout.partition('\n')[0] for word in words), str(words))
@@ -93,11 +99,6 @@ class Life(ContainerTest):
 
 
 class State(ContainerTest):
-    def writing_nothing(self, **settings):
-        cluster = self.cluster(1, **settings)
-        (cluster.folder(cluster.members[0]) / 'write-nothing').touch()
-        return cluster, cluster.members[0]
-
     def restarted(self, cluster, **settings):
         cluster.kill_pairs()
         cluster.start_pairs(**settings)
@@ -143,38 +144,6 @@ class State(ContainerTest):
         self.restarted(cluster, **{'container.empty-snapshots': False})
         await_that(lambda: cluster.settle()['requests'] >= requests, 'the state from the log')
         self.assert_refused(cluster.fulmar(member, 'cluster', 'snapshot', '--wait'), 1, 'onTakeSnapshot wrote nothing')
-
-    @contextlib.contextmanager
-    def small_disk(self, member):
-        os.makedirs(member.dir, exist_ok=True)
-        if not IS_ROOT or run(['mount', '-t', 'tmpfs', '-o', 'size=6m', 'small', member.dir]).returncode != 0:
-            self.skipTest('mount does not work here')
-        try:
-            yield member
-        finally:
-            run(['umount', '--lazy', member.dir])
-
-    def test_by_default_one_small_disk_lets_all_members_free_their_log(self):
-        cluster = self.cluster(**{'snapshot-interval': '128k'})
-        for member in cluster.members:
-            (cluster.folder(member) / 'write-nothing').touch()
-        with self.small_disk(cluster.members[1]) as small:
-            cluster.start_pairs()
-            await_that(lambda: cluster.await_answers(200) or all(each.status()['log_begin'] for each in cluster.members),
-                       'a purge', 120)
-            self.assertGreater(small.status()['log_end'], 1 << 20)
-            self.await_verdict(cluster, small, 'wrote nothing to the newest snapshot')
-
-    def test_a_restart_after_each_snapshot_fills_no_small_disk(self):
-        cluster, member = self.writing_nothing(**{'snapshot-interval': '1m'})
-        with self.small_disk(member):
-            for position in 1 << 20, 2 << 20:
-                cluster.start_pairs()
-                await_that(lambda: cluster.await_answers() or member.status()['snapshot'] >= position, 'a snapshot', 90)
-                cluster.settle()
-                if position == 1 << 20:
-                    cluster.kill_pairs()
-            await_that(lambda: member.status()['log_begin'] > 0, 'a purge')
 
     def test_a_service_without_state_may_say_so(self):
         cluster, member = self.writing_nothing(**{'snapshot-interval': '128k', 'container.empty-snapshots': True})
@@ -332,6 +301,82 @@ class State(ContainerTest):
         cluster.fulmar(cluster.leader(), 'cluster', 'snapshot')
         await_that(lambda: all(each.status()['snapshot'] > 0 for each in cluster.members), "the leader's snapshot")
         self.assertLess(next(pathlib.Path(member.dir).glob('*.snapshot')).stat().st_size, 100_000)
+
+
+class SmallDisks(ContainerTest):
+    @contextlib.contextmanager
+    def small_disk(self, member, size='6m'):
+        os.makedirs(member.dir, exist_ok=True)
+        if not IS_ROOT or run(['mount', '-t', 'tmpfs', '-o', f'size={size}', 'small', member.dir]).returncode != 0:
+            self.skipTest('mount does not work here')
+        try:
+            yield member
+        finally:
+            run(['umount', '--lazy', member.dir])
+
+    def test_by_default_one_small_disk_lets_all_members_free_their_log(self):
+        cluster = self.cluster(**{'snapshot-interval': '128k'})
+        for member in cluster.members:
+            (cluster.folder(member) / 'write-nothing').touch()
+        with self.small_disk(cluster.members[1]) as small:
+            cluster.start_pairs()
+            await_that(lambda: cluster.await_answers(200) or all(each.status()['log_begin'] for each in cluster.members),
+                       'a purge', 120)
+            self.assertGreater(small.status()['log_end'], 1 << 20)
+            self.await_verdict(cluster, small, 'wrote nothing to the newest snapshot')
+
+    def beyond_a_small_disk(self, **settings):
+        """Returns a member that is down, with a small disk, and the others, whose whole log does not fit there."""
+        cluster = self.cluster(**{'snapshot-interval': '512k'}, **settings)
+        for member in cluster.members:
+            (cluster.folder(member) / 'write-nothing').touch()
+        cluster.start_pairs()
+        cluster.await_answers()
+        cluster.await_whole()
+        cluster.kill_pairs(small := cluster.members[cluster.leader().id - 1])
+        await_that(lambda: cluster.await_answers(200) or cluster.leader().status()['log_end'] > 3 << 20, 'the log', 120)
+        cluster.caller.kill()
+        self.assertEqual(cluster.leader().status()['log_begin'], 0)
+        shutil.move(small.dir, saved := f'{self.scratch}/saved')
+        self.enterContext(self.small_disk(small, '2m'))
+        shutil.copytree(saved, small.dir, dirs_exist_ok=True)
+        return cluster, small, [member for member in cluster.members if member is not small]
+
+    def test_by_default_a_member_with_a_small_disk_returns_to_a_quiet_cluster(self):
+        cluster, small, others = self.beyond_a_small_disk()
+        cluster.start(small)
+        await_that(lambda: small.status()['log_end'] > 3 << 20, 'the install', 60, small.process)
+        for member in others:
+            trouble = f"member {member.id}'s Java service wrote nothing to the newest snapshot"
+            await_that(lambda: trouble in cluster.fulmar(member, 'status').stdout, trouble)
+
+    def test_a_member_with_a_small_disk_returns_although_no_quorum_is_left(self):
+        cluster, small, others = self.beyond_a_small_disk()
+        leader = cluster.leader()
+        cluster.kill_pairs(*others)
+        cluster.start(leader)
+        cluster.start(small)
+        cluster.start_container(leader)
+        await_that(lambda: small.status()['commit'] > 3 << 20, 'a quorum', 60, small.process)
+
+    def test_a_member_waits_for_room_while_the_others_keep_their_log(self):
+        cluster, small, _ = self.beyond_a_small_disk(**{'container.empty-snapshots': False})
+        cluster.start(small, **{'container.empty-snapshots': 'auto'})
+        await_that(lambda: 'no room to catch up' in cluster.fulmar(small, 'status').stdout, 'the trouble', 20, small.process)
+        run(['mount', '-o', 'remount,size=32m', small.dir])
+        await_that(lambda: small.status()['log_end'] > 3 << 20, 'the catch-up', 60, small.process)
+        self.assertEqual(small.status()['log_begin'], 0)
+
+    def test_a_restart_after_each_snapshot_fills_no_small_disk(self):
+        cluster, member = self.writing_nothing(**{'snapshot-interval': '1m'})
+        with self.small_disk(member):
+            for position in 1 << 20, 2 << 20:
+                cluster.start_pairs()
+                await_that(lambda: cluster.await_answers() or member.status()['snapshot'] >= position, 'a snapshot', 90)
+                cluster.settle()
+                if position == 1 << 20:
+                    cluster.kill_pairs()
+            await_that(lambda: member.status()['log_begin'] > 0, 'a purge')
 
 
 class Outages(ContainerTest):

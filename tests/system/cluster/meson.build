@@ -30,7 +30,7 @@ foreach name : ['clocks', 'failures']
         timeout: 300, kwargs: name == 'clocks' ? alone : side_by_side)
 endforeach
 # A service in a stand-in for Aeron's Java container.
-foreach cases : ['Life', 'State', 'Outages', 'Mistakes']
+foreach cases : ['Life', 'State', 'SmallDisks', 'Outages', 'Mistakes']
     test('system cluster container ' + cases.to_lower(), system_python, args: [files('container.py'), cases], env: system_env,
         depends: [fulmard_exe, fulmar_node_exe, fulmar_exe, tally_exe], timeout: 300, kwargs: side_by_side)
 endforeach

@@ -50,6 +50,15 @@ TEST_CASE("empty snapshots: a shortage that has cost no log leaves no trace") {
     CHECK_FALSE(takes_automatic(rule));
 }
 
+TEST_CASE("empty snapshots: a spare that is used counts as an automatic one") {
+    EmptySnapshots rule(std::nullopt);
+    CHECK_FALSE(takes_automatic(rule));
+    rule.on_spare_used();
+    CHECK(rule.is_risky());
+    rule.on_disk(100, 120, kRoom, kInterval);
+    CHECK(rule.is_needed());
+}
+
 TEST_CASE("empty snapshots: the log is bounded on a large disk, and without automatic snapshots") {
     EmptySnapshots rule(std::nullopt);
     rule.on_disk(0, EmptySnapshots::kLogMax, INT64_MAX, 0);
