@@ -254,11 +254,13 @@ Status Bridge::watch_container() {
 void Bridge::watch_disks() {
     for (const cluster::PeerHealth& peer : member_.health.health().peers) {
         if (peer.answers || peer.standing == cluster::Standing::kRemoved) {
-            empty_.on_peer(peer.id, (peer.layer_state & cluster::kNeedsEmptySnapshots) != 0);
+            // A member of 0.4.0 can only say that its disk is nearly full.
+            empty_.on_peer(peer.id,
+                (peer.layer_state & cluster::kNeedsEmptySnapshots) != 0 || peer.has(cluster::kSignDiskLow));
         }
     }
     const cluster::SnapshotKeeper& keeper = member_.snapshots;
-    empty_.on_disk(keeper.log_for_backups().begin, keeper.coming_end(), keeper.log_room(),
+    empty_.on_disk(keeper.log_for_backups().begin, keeper.coming_length(), keeper.log_room(),
         member_.options.snapshot_interval);
     if (std::exchange(used_spare_, keeper.used_spare()) != keeper.used_spare()) {
         empty_.on_spare_used();
@@ -456,7 +458,7 @@ cluster::SnapshotUse Bridge::snapshot_use() const {
                ((peer.layer_state & cluster::kContainerHasThrown) != 0) != has_thrown;
     };
     const bool has_other = std::ranges::any_of(member_.health.health().peers, differs);
-    return {has_other ? std::optional(!has_thrown) : std::nullopt, why_spare_};
+    return {has_other ? std::optional(!has_thrown) : std::nullopt, why_spare_, !snapshot_failure_.empty()};
 }
 
 bool Bridge::take_snapshot(SnapshotWriter& writer, std::size_t bytes_wanted) {

@@ -28,9 +28,8 @@ class EmptySnapshots {
     void on_loaded(bool is_empty) { is_newest_empty_ = is_empty; }
     /// An automatic one that had failed counts after all.
     void on_spare_used() { is_newest_empty_ = has_accepted_ = true; }
-    /// log_end: includes what the member has yet to fetch.  room: how much log the disk can hold.
-    void on_disk(std::int64_t log_begin, std::int64_t log_end, std::int64_t room, std::int64_t interval) {
-        const std::int64_t length = log_end - log_begin;
+    /// length: includes what the member has yet to fetch.  room: how much log the disk can hold.
+    void on_disk(std::int64_t log_begin, std::int64_t length, std::int64_t room, std::int64_t interval) {
         // No log is freed before the second snapshot from now.
         is_log_too_long_ = length > std::min(room / 2, kLogMax) || (room - length) / 3 < interval;
         is_log_whole_ = log_begin == 0;

@@ -27,6 +27,7 @@ struct SnapshotUse {
     /// If it is not empty, the snapshot fails for this reason. Its file is kept as the *spare*, which becomes
     /// a snapshot when empty ones count.
     std::string_view why_spare{};
+    bool fails = false;  ///< It fails for another reason, so an earlier spare is still of use.
 };
 
 }  // namespace fulmar::cluster

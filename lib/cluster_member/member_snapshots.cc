@@ -19,7 +19,7 @@ void Member::ask_for_snapshot() {
 }
 
 void Member::pause_catchup_without_room() {
-    streams_.follower().set_paused(snapshots_.copy().is_full() || snapshots_.waits_for_room());
+    streams_.follower().set_paused(snapshots_.copy().is_full() || snapshots_.pauses_catchup());
 }
 
 void Member::on_action(ClusterAction action, std::int64_t position) {

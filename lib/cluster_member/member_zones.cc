@@ -33,7 +33,7 @@ void Member::watch_standby() {
     pause_catchup_without_room();
 
     MemberHealth& facts = health_.facts();
-    facts.waits_for_room = copy.waits_for_room() || (snapshots_.waits_for_room() && facts.disk_free >= 0);
+    facts.waits_for_room = copy.waits_for_room() || snapshots_.waits_for_room();
     facts.awaits_takeover = marks_.awaits_takeover();
     facts.has_lost_standby = has_lost_standby();
     const auto is_misspelt = [&](const PeerHealth& peer) {

@@ -123,10 +123,14 @@ void SnapshotKeeper::on_action(std::int64_t position, const SnapshotUse& use) {
     action_time_ns_ = state_.time_ns();
     const bool has_others = node_.membership().voters() > 1;
     why_spare_ = use.why_spare;
-    may_have_spare_ = false;
-    // A member that lacks room may be the only other one that is left, so a leader needs a spare too.
-    is_wished_ =
-        use.stores.value_or(node_.role() != raft::Role::kLeader || !has_others || !why_spare_.empty());
+    if (why_spare_.empty()) {
+        may_have_spare_ = may_have_spare_ && use.fails;
+        is_wished_ = use.stores.value_or(node_.role() != raft::Role::kLeader || !has_others);
+    } else {
+        // A leader needs one too, since the member that lacks room may be the only other one that is left. A
+        // replay must not replace it with an older one.
+        is_wished_ = (log_.end() - position) / 2 <= options_.snapshot_interval;
+    }
 }
 
 void SnapshotKeeper::begin_to_take() {

@@ -2,7 +2,8 @@
 /// who lacks one that others have fetches it.
 ///
 /// - At a SNAPSHOT action whoever does not lead stops applying the log, never recording it, and writes its
-///   state to a file, a part in each turn. The leader goes on, and fetches a copy.
+///   state to a file, a part in each turn. The leader goes on, and fetches a copy, unless SnapshotUse says
+///   otherwise.
 /// - Each tells the others of its newest one. What a quorum of voters holds counts: the log before the last
 ///   two that count is removed, and so are older ones. Where claims keep older log (keeps_history), it is
 ///   removed only up to a snapshot, and that snapshot stays.
@@ -11,7 +12,7 @@
 ///   snapshot at the start of that log, and catches up from there. A permanent learner keeps its own log
 ///   meanwhile (StandbyCopy).
 /// - A member with a container also installs one if the leader's log is too long for its disk, since the
-///   others may keep all of their log (SnapshotUse).
+///   others may keep all of their log.
 ///
 /// threads: the member's.  errors: error(), which stays: the state is of no use any more. What else fails is
 /// told to on_error and done again.
@@ -99,9 +100,12 @@ class SnapshotKeeper {
     void on_refusal(std::int64_t position) { needed_ = position; }
     /// Call it only for a member with a container.
     void on_leader_end(std::int64_t position) { leader_end_ = position; }
-    /// Returns where the log ends when this member has caught up.
-    [[nodiscard]] std::int64_t coming_end() const { return std::max(log_.end(), leader_end_); }
-    /// The leader's log would fill the disk, or the disk has not been measured. No catch-up may run.
+    /// Returns the length of the log after a catch-up, if the leader's newest snapshot is all that can
+    /// shorten it.
+    [[nodiscard]] std::int64_t coming_length() const;
+    /// The leader's log would fill the disk, or the disk has not been measured.
+    [[nodiscard]] bool pauses_catchup() const;
+    /// It does so, and no other member has a snapshot that would help.
     [[nodiscard]] bool waits_for_room() const;
     /// False: it is none of JoinMessages.
     [[nodiscard]] bool on_message(const Direction& way, std::span<const std::byte> message);

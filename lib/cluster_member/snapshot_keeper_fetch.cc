@@ -40,7 +40,9 @@ void SnapshotKeeper::on(raft::MemberId from, const sbe::Decoder<OlderSnapshotReq
 
 void SnapshotKeeper::on(raft::MemberId from, const sbe::Decoder<JoinAt>& at) {
     if (from == node_.leader()) {
-        join_at_ = skips_log() ? -1 : at.get<"position">();
+        const std::int64_t position = at.get<"position">();
+        const bool fits = position > log_.end() && leader_end_ - position <= log_room();
+        join_at_ = fits || !skips_log() ? position : -1;
         join_told_by_ = from;
     }
 }
@@ -85,12 +87,20 @@ bool SnapshotKeeper::is_behind_beyond(std::int64_t room) const {
            leader_end_ - log_.begin_position() > room;
 }
 
-/// It wants the newest snapshot, although the leader may still have the log, and whatever claims keep there.
+/// It wants a snapshot, although the leader may still have the log.
 bool SnapshotKeeper::skips_log() const {
-    return emptiness_ == Emptiness::kCounts && is_behind_beyond(log_room());
+    return is_behind_beyond(log_room());
 }
 
-bool SnapshotKeeper::waits_for_room() const {
+std::int64_t SnapshotKeeper::coming_length() const {
+    const auto held = held_.find(node_.leader());
+    if (held == held_.end() || leader_end_ <= log_.end()) {
+        return log_.end() - log_.begin_position();
+    }
+    return leader_end_ - (held->second > log_.end() ? held->second : log_.begin_position());
+}
+
+bool SnapshotKeeper::pauses_catchup() const {
     if (disk_free_ < 0) {
         return !is_disk_measured_ && is_behind_beyond(0);
     }
@@ -146,6 +156,11 @@ raft::MemberId SnapshotKeeper::next_holder(HasIt has_it) const {
     auto next = std::find_if(held_.upper_bound(asked_), held_.end(), fits);
     next = next != held_.end() ? next : std::find_if(held_.begin(), held_.end(), fits);
     return next != held_.end() ? next->first : raft::kNobody;
+}
+
+bool SnapshotKeeper::waits_for_room() const {
+    return is_disk_measured_ && pauses_catchup() && held_.contains(node_.leader()) &&
+           next_holder([this](std::int64_t newest) { return newest > log_.end(); }) == raft::kNobody;
 }
 
 raft::MemberId SnapshotKeeper::next_source() const {

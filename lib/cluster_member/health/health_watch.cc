@@ -173,7 +173,7 @@ void HealthWatch::look(Instant now) {
     health_.is_suspended = parts_.state.is_suspended();
     health_.snapshot_time_ns = parts_.snapshots.newest_time_ns();
     health_.snapshot_failure = parts_.snapshots.failure();
-    // A leader takes no snapshots. It copies those of its followers, so their failures are its own.
+    // A leader copies the snapshots of its followers, so their failures are its own.
     if (health_.snapshot_failure.empty() && parts_.node.role() == raft::Role::kLeader) {
         for (const PeerHealth& peer : health_.peers) {
             const auto told = vitals_.told(peer.id);

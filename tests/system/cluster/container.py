@@ -325,6 +325,11 @@ class SmallDisks(ContainerTest):
             self.assertGreater(small.status()['log_end'], 1 << 20)
             self.await_verdict(cluster, small, 'wrote nothing to the newest snapshot')
 
+    def move_to_small_disk(self, member, size):
+        shutil.move(member.dir, saved := f'{self.scratch}/saved')
+        self.enterContext(self.small_disk(member, size))
+        shutil.copytree(saved, member.dir, dirs_exist_ok=True)
+
     def beyond_a_small_disk(self, **settings):
         """Returns a member that is down, with a small disk, and the others, whose whole log does not fit there."""
         cluster = self.cluster(**{'snapshot-interval': '512k'}, **settings)
@@ -337,9 +342,7 @@ class SmallDisks(ContainerTest):
         await_that(lambda: cluster.await_answers(200) or cluster.leader().status()['log_end'] > 3 << 20, 'the log', 120)
         cluster.caller.kill()
         self.assertEqual(cluster.leader().status()['log_begin'], 0)
-        shutil.move(small.dir, saved := f'{self.scratch}/saved')
-        self.enterContext(self.small_disk(small, '2m'))
-        shutil.copytree(saved, small.dir, dirs_exist_ok=True)
+        self.move_to_small_disk(small, '2m')
         return cluster, small, [member for member in cluster.members if member is not small]
 
     def test_by_default_a_member_with_a_small_disk_returns_to_a_quiet_cluster(self):
@@ -366,6 +369,24 @@ class SmallDisks(ContainerTest):
         run(['mount', '-o', 'remount,size=32m', small.dir])
         await_that(lambda: small.status()['log_end'] > 3 << 20, 'the catch-up', 60, small.process)
         self.assertEqual(small.status()['log_begin'], 0)
+
+    def test_a_member_that_fits_behind_a_snapshot_with_state_lets_no_empty_one_count(self):
+        cluster = self.serving(**{'snapshot-interval': '128k'})
+        cluster.kill_pairs(small := cluster.members[cluster.leader().id - 1])
+        others = [member for member in cluster.members if member is not small]
+        await_that(lambda: cluster.await_answers() or cluster.leader().status()['log_begin'] > 1 << 20, 'a purge', 120)
+        cluster.kill_pairs(*others)
+        for member in others:
+            (cluster.folder(member) / 'write-nothing').touch()
+        cluster.start_pairs(*others)
+        spares = [pathlib.Path(member.dir, 'state.spare') for member in others]
+        await_that(lambda: cluster.await_answers() or all(spare.exists() for spare in spares), 'the spares', 60)
+        cluster.caller.kill()
+        with_state = max(member.status()['snapshot'] for member in others)
+        self.move_to_small_disk(small, '4m')
+        cluster.start(small)
+        await_that(lambda: small.status()['commit'] == cluster.leader().status()['commit'], 'the install', 60, small.process)
+        self.assertEqual([member.status()['snapshot'] for member in cluster.members], [with_state] * 3)
 
     def test_a_restart_after_each_snapshot_fills_no_small_disk(self):
         cluster, member = self.writing_nothing(**{'snapshot-interval': '1m'})

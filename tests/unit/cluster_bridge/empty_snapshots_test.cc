@@ -27,7 +27,7 @@ TEST_CASE("empty snapshots: by default they count from half of the disk on, unti
     rule.on_disk(0, 501, kRoom, kInterval);
     CHECK(takes_automatic(rule));
     CHECK(rule.is_risky());
-    rule.on_disk(500, 520, kRoom, kInterval);
+    rule.on_disk(500, 20, kRoom, kInterval);
     CHECK(rule.is_needed());
     CHECK(rule.judge(false, false).empty());
     CHECK_FALSE(rule.is_needed());
@@ -55,7 +55,7 @@ TEST_CASE("empty snapshots: a spare that is used counts as an automatic one") {
     CHECK_FALSE(takes_automatic(rule));
     rule.on_spare_used();
     CHECK(rule.is_risky());
-    rule.on_disk(100, 120, kRoom, kInterval);
+    rule.on_disk(100, 20, kRoom, kInterval);
     CHECK(rule.is_needed());
 }
 
