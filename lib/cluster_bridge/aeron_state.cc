@@ -45,7 +45,8 @@ Status check_later(Bytes entry) {
     return fail(ErrorCode::kGeneric,
         std::string(
             "requests follow the last valid snapshot, and would be lost: start Aeron's members again, ") +
-            kShutDownAgain);
+            kShutDownAgain +
+            "; if you have just done so, that snapshot has failed, and the service's errors say why");
 }
 
 }  // namespace

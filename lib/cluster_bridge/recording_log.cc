@@ -71,7 +71,9 @@ Result<AeronSnapshot> find_snapshot(Bytes recording_log, const std::optional<Aer
     const auto term = std::ranges::find(entries.rbegin(), entries.rend(), kTermEntry, &LogEntry::type);
     if (term == entries.rend() || (term->position < 0 && !witness)) {
         return fail(ErrorCode::kGeneric,
-            "this member has noted no shutdown, so it may lack later requests: if it has led in ClusterTool's shutdown, give a follower that has taken part as --witness");
+            std::string(
+                "that member has noted no shutdown, so it may lack later requests: give a follower that has noted one as --witness; if none has, start Aeron's members again, ") +
+                kShutDownAgain);
     }
     const auto module = std::ranges::find_if(entries.rbegin(), entries.rend(),
         [](const LogEntry& each) { return each.type == kSnapshotEntry && each.service == kModuleId; });

@@ -106,7 +106,7 @@ class Import(SystemTest):
         seen = copy.deepcopy(self.entries)
         self.term[3] = -1
         self.assert_refused(self.attempt(), 1, 'has noted no shutdown', '--witness')
-        self.assert_refused(attempt(self.entries), 1, 'is no witness')
+        self.assert_refused(attempt(self.entries), 1, 'is no witness', "if none has, start Aeron's members again")
         self.assert_refused(attempt([[*seen[0][:3], seen[2][3], *seen[0][4:]], *seen[1:3]]), 1, 'but the witness at')
         later_term = [0, 1, seen[0][3], seen[0][3] + 96, 0, -1, TERM]
         self.assert_refused(attempt([*seen, later_term]), 1, 'but the witness at')
