@@ -65,8 +65,9 @@ class Bridge final : public cluster::ExternalService {
                                          logins_.is_silent();
         health.are_logins_late = !health.is_authenticator_silent && logins_.has_been_late();
         health.is_snapshot_empty = empty_.is_risky();
+        health.has_started_empty = empty_.has_started_empty();
         health.layer_state =
-            (container_.errors() > 0 ? cluster::kContainerHasThrown : 0) |
+            cluster::kJudgesEmptySnapshots | (container_.errors() > 0 ? cluster::kContainerHasThrown : 0) |
             (empty_.is_needed() ? cluster::kNeedsEmptySnapshots : 0) |
             (options_.relays_logins && logins_.is_absent() ? cluster::kAuthenticatorIsAbsent : 0);
     }
@@ -252,11 +253,17 @@ Status Bridge::watch_container() {
 }
 
 void Bridge::watch_disks() {
+    using enum EmptySnapshots::Need;
     for (const cluster::PeerHealth& peer : member_.health.health().peers) {
-        if (peer.answers || peer.standing == cluster::Standing::kRemoved) {
-            // A member of 0.4.0 can only say that its disk is nearly full.
-            empty_.on_peer(peer.id,
-                (peer.layer_state & cluster::kNeedsEmptySnapshots) != 0 || peer.has(cluster::kSignDiskLow));
+        const bool is_older = (peer.layer_state & cluster::kJudgesEmptySnapshots) == 0;
+        if (peer.standing == cluster::Standing::kRemoved) {
+            empty_.on_peer(peer.id, kNone);
+        } else if (!peer.answers) {
+            empty_.on_silent(peer.id);
+        } else if (is_older) {
+            empty_.on_peer(peer.id, kOlderRelease);
+        } else {
+            empty_.on_peer(peer.id, (peer.layer_state & cluster::kNeedsEmptySnapshots) != 0 ? kRoom : kNone);
         }
     }
     const cluster::SnapshotKeeper& keeper = member_.snapshots;
@@ -264,6 +271,9 @@ void Bridge::watch_disks() {
         member_.options.snapshot_interval);
     if (std::exchange(used_spare_, keeper.used_spare()) != keeper.used_spare()) {
         empty_.on_spare_used();
+    }
+    if (std::string notice = empty_.take_notice(); !notice.empty()) {
+        report(member_, std::move(notice));
     }
 }
 

@@ -5,9 +5,11 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <map>
 #include <optional>
-#include <set>
+#include <string>
 #include <string_view>
+#include <utility>
 
 #include "cluster_bridge/snapshot_frames.h"
 #include "cluster_member/container_signs.h"
@@ -20,26 +22,38 @@ class EmptySnapshots {
     /// A start replays all that is kept.
     static constexpr std::int64_t kLogMax = std::int64_t{16} << 30;
 
+    /// Why another member needs them to count.
+    enum class Need : std::uint8_t {
+        kNone,
+        kRoom,          ///< is_needed() holds there.
+        kOlderRelease,  ///< It cannot say whether it lacks room.
+    };
+
     /// setting: Options::empty_snapshots.
     explicit EmptySnapshots(std::optional<bool> setting) : setting_(setting) {}
 
     /// It gets each record of the snapshot that the member loads.
     void on_record(Bytes record) { has_accepted_ = may_lack_state(record, has_accepted_); }
-    void on_loaded(bool is_empty) { is_newest_empty_ = is_empty; }
+    void on_loaded(bool is_empty) { is_newest_empty_ = has_started_empty_ = is_empty; }
     /// An automatic one that had failed counts after all.
-    void on_spare_used() { is_newest_empty_ = has_accepted_ = true; }
+    void on_spare_used() { accept_automatic(); }
     /// length: includes what the member has yet to fetch.  room: how much log the disk can hold.
     void on_disk(std::int64_t log_begin, std::int64_t length, std::int64_t room, std::int64_t interval) {
         // No log is freed before the second snapshot from now.
         is_log_too_long_ = length > std::min(room / 2, kLogMax) || (room - length) / 3 < interval;
         is_log_whole_ = log_begin == 0;
     }
-    /// needs_them: is_needed() of that member. It holds while that one is away, since its disk may be full.
-    void on_peer(raft::MemberId id, bool needs_them) {
-        if (needs_them) {
-            needy_.insert(id);
+    void on_peer(raft::MemberId id, Need need) {
+        if (need != Need::kNone) {
+            needy_[id] = need;
         } else {
             needy_.erase(id);
+        }
+    }
+    /// A member that lacks room says so again when it returns. An older one would fetch the whole log.
+    void on_silent(raft::MemberId id) {
+        if (const auto found = needy_.find(id); found != needy_.end() && found->second == Need::kRoom) {
+            needy_.erase(found);
         }
     }
 
@@ -51,10 +65,15 @@ class EmptySnapshots {
                        ? "onTakeSnapshot wrote nothing: let it write the service's state, or set container.empty-snapshots = true for a service without state"
                        : "onTakeSnapshot wrote nothing: set container.empty-snapshots to true if the service has no state, and else to false, or its log is removed at 16 GiB or when a disk runs short";
         }
+        if (is_empty && !is_commanded) {
+            accept_automatic();
+        }
         is_newest_empty_ = is_empty;
-        has_accepted_ = is_empty && (has_accepted_ || !is_commanded);
+        has_accepted_ = has_accepted_ && is_empty;
         return {};
     }
+    /// Returns a line that says why automatic ones have begun to count, or an empty text.
+    [[nodiscard]] std::string take_notice() { return std::exchange(notice_, {}); }
 
     /// This member needs them to count. Only a quorum's snapshots free its log, so the others must know.
     [[nodiscard]] bool is_needed() const {
@@ -72,14 +91,31 @@ class EmptySnapshots {
     [[nodiscard]] bool has_accepted() const { return has_accepted_; }
     /// A start from the newest snapshot would lose state, for all that the member knows.
     [[nodiscard]] bool is_risky() const { return is_newest_empty_ && !setting_.value_or(false); }
+    [[nodiscard]] bool has_started_empty() const { return has_started_empty_; }
 
   private:
+    void accept_automatic() {
+        is_newest_empty_ = true;
+        if (std::exchange(has_accepted_, true) || setting_.has_value()) {
+            return;
+        }
+        const bool is_own = needy_.empty();
+        notice_ = "empty snapshots of the Java service now free its log, because " +
+                  (is_own ? "this member" : "member " + std::to_string(needy_.begin()->first)) +
+                  (!is_own && needy_.begin()->second == Need::kOlderRelease
+                          ? " runs an older release"
+                          : " has a short disk, 16 GiB of log, or has freed its own") +
+                  ": if the service has state, restart all members with container.empty-snapshots = false";
+    }
+
     const std::optional<bool> setting_;
     bool is_newest_empty_ = false;  // the last one that was loaded or has counted
     bool has_accepted_ = false;
+    bool has_started_empty_ = false;
     bool is_log_too_long_ = false;
     bool is_log_whole_ = true;
-    std::set<raft::MemberId> needy_;
+    std::map<raft::MemberId, Need> needy_;
+    std::string notice_;
 };
 
 }  // namespace fulmar::bridge

@@ -12,6 +12,7 @@ namespace fulmar::cluster {
 inline constexpr std::uint8_t kContainerHasThrown = 1;
 inline constexpr std::uint8_t kAuthenticatorIsAbsent = 2;
 inline constexpr std::uint8_t kNeedsEmptySnapshots = 4;
+inline constexpr std::uint8_t kJudgesEmptySnapshots = 128;  ///< Only members up to 0.4.0 lack it.
 
 /// Whether a snapshot to which the service has written nothing may replace the log.
 enum class Emptiness : std::uint8_t {

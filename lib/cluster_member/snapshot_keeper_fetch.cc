@@ -82,8 +82,7 @@ void SnapshotKeeper::read_join_head() {
 
 /// The leader has asked for two snapshots beyond this log, and its log does not fit into `room`.
 bool SnapshotKeeper::is_behind_beyond(std::int64_t room) const {
-    return emptiness_ != Emptiness::kNever && options_.snapshot_interval > 0 &&
-           (leader_end_ - log_.end()) / 2 > options_.snapshot_interval &&
+    return options_.snapshot_interval > 0 && (leader_end_ - log_.end()) / 2 > options_.snapshot_interval &&
            leader_end_ - log_.begin_position() > room;
 }
 
@@ -189,12 +188,12 @@ void SnapshotKeeper::use_fetched(const SnapshotHead& head, bool is_ordered) {
         return;
     }
     const bool would_skip_claims = join_at_ >= 0 && head.position > join_at_;
+    // A whole log may be the last copy of the state, and a log that is skipped may have it too.
+    const bool may_keep_state = skips_log() || (log_.begin_position() == 0 && log_.end() > 0);
     if (head.position <= node_.commit() && !is_of_this_log(head)) {
         fetch_.refuse("it belongs to a different history than this member's log");
     } else if (fetch_.may_lack_state() && emptiness_ != Emptiness::kCounts &&
-               (head.position <= node_.commit() ||
-                   (emptiness_ == Emptiness::kNever && log_.begin_position() == 0 && log_.end() > 0))) {
-        // A whole log may be the last copy of the state.
+               (head.position <= node_.commit() || (emptiness_ == Emptiness::kNever && may_keep_state))) {
         fetch_.refuse(
             "the service wrote nothing to it: upgrade that member, or give all the same container.empty-snapshots");
     } else if (head.position <= node_.commit()) {

@@ -138,6 +138,7 @@ struct MemberHealth {
     std::int64_t awaited_session = 0;
     /// The container's service wrote nothing to the newest snapshot, and is not declared to have no state.
     bool is_snapshot_empty = false;
+    bool has_started_empty = false;  ///< The container has loaded such a snapshot.
     /// Clients log in through another program, which does not answer.
     bool is_authenticator_silent = false;
     bool are_logins_late = false;  ///< Some logins were not decided in time, although that program answers.
@@ -294,6 +295,9 @@ struct HealthFact {
 inline void add_free_space(health::Trouble& trouble, const MemberHealth& of) {
     trouble.with("free", of.disk_free < 0 ? "" : base::size_text(of.disk_free));
 }
+inline void add_empty_start(health::Trouble& trouble, const MemberHealth& of) {
+    trouble.when("lost", of.has_started_empty);
+}
 inline void add_zones_learner(health::Trouble& trouble, const MemberHealth& of) {
     for (const ZoneHealth& zone : of.zones) {
         if (std::ranges::count(zone.voters, of.id) > 0 && !zone.learners.empty()) {
@@ -410,7 +414,7 @@ inline constexpr auto kHealthFacts = std::to_array<HealthFact>({
         {.trouble = health::Kind::kServiceWaits, .add_figures = add_awaited_session}},
     {&MemberHealth::is_snapshot_empty, 7576, "Cluster snapshot empty", "fulmar_cluster_snapshot_empty",
         "1 if a Java service wrote nothing to its member's newest snapshot.",
-        {.trouble = health::Kind::kSnapshotEmpty}},
+        {.trouble = health::Kind::kSnapshotEmpty, .add_figures = add_empty_start}},
     {&MemberHealth::is_authenticator_silent, 7577, "Cluster authenticator silent",
         "fulmar_cluster_authenticator_silent", "1 while a member's Java authenticator does not answer.",
         {.trouble = health::Kind::kAuthenticatorSilent}},

@@ -214,10 +214,12 @@ constexpr auto kTable = std::to_array<KindRow>({
         "other clients wait too",
         "let that client read faster or ask for less, or raise `container.slowest-client` to end such sessions"},
     {Kind::kSnapshotEmpty, "snapshot_empty", kCritical, kMember, "fulmar_troubles", "FulmarTroubleLasts",
-        "{its} Java service wrote nothing to the newest snapshot, so a start from there loses all earlier state",
+        "{its} Java service wrote nothing to the newest snapshot, so "
+        "[[{?lost}it has started without any earlier state|a start from there loses all earlier state]]",
         "if the service has no state, set `container.empty-snapshots = true`; otherwise set it to false, "
         "and restart all members, which then replay their log; if that no longer begins at 0, move all empty snapshots "
-        "out of each `dir` first; if the log before them is gone, only a backup has that state"},
+        "out of each `dir` first; if a member's log before them is gone, stop it first, and replace it on a disk that "
+        "holds the others' log; if that holds for all, only a backup has the state"},
     {Kind::kIngressLost, "ingress_lost", kCritical, kMember, "fulmar_troubles", "FulmarTroubleLasts",
         "{it} has lost the link or the address at which clients reach it, or its driver-dir, so it leads only if no other "
         "member can serve them",

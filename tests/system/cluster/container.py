@@ -352,6 +352,8 @@ class SmallDisks(ContainerTest):
         for member in others:
             trouble = f"member {member.id}'s Java service wrote nothing to the newest snapshot"
             await_that(lambda: trouble in cluster.fulmar(member, 'status').stdout, trouble)
+            self.await_error(member, f'now free its log, because member {small.id} ')
+        await_that(lambda: 'has started without any earlier state' in cluster.fulmar(others[0], 'status').stdout, 'the loss')
 
     def test_a_member_with_a_small_disk_returns_although_no_quorum_is_left(self):
         cluster, small, others = self.beyond_a_small_disk()
@@ -364,7 +366,7 @@ class SmallDisks(ContainerTest):
 
     def test_a_member_waits_for_room_while_the_others_keep_their_log(self):
         cluster, small, _ = self.beyond_a_small_disk(**{'container.empty-snapshots': False})
-        cluster.start(small, **{'container.empty-snapshots': 'auto'})
+        cluster.start(small)
         await_that(lambda: 'no room to catch up' in cluster.fulmar(small, 'status').stdout, 'the trouble', 20, small.process)
         run(['mount', '-o', 'remount,size=32m', small.dir])
         await_that(lambda: small.status()['log_end'] > 3 << 20, 'the catch-up', 60, small.process)

@@ -6,6 +6,8 @@
 namespace fulmar::bridge::test {
 namespace {
 
+using Need = EmptySnapshots::Need;
+
 constexpr std::int64_t kInterval = 10;
 constexpr std::int64_t kRoom = 1000;
 
@@ -69,12 +71,26 @@ TEST_CASE("empty snapshots: the log is bounded on a large disk, and without auto
 
 TEST_CASE("empty snapshots: another member's need is followed, and is not passed on") {
     EmptySnapshots rule(std::nullopt);
-    rule.on_peer(1, true);
-    rule.on_peer(2, false);
+    rule.on_peer(1, Need::kRoom);
+    rule.on_peer(2, Need::kNone);
     CHECK((rule.emptiness() == cluster::Emptiness::kCounts));
     CHECK_FALSE(rule.is_needed());
-    rule.on_peer(1, false);
+    rule.on_peer(1, Need::kNone);
     CHECK_FALSE(takes_automatic(rule));
+}
+
+TEST_CASE("empty snapshots: of the members that are away, only an older one lets them count") {
+    EmptySnapshots rule(std::nullopt);
+    rule.on_peer(1, Need::kRoom);
+    rule.on_silent(1);
+    CHECK_FALSE(takes_automatic(rule));
+    CHECK(rule.take_notice().empty());
+    rule.on_peer(2, Need::kOlderRelease);
+    rule.on_silent(2);
+    CHECK(takes_automatic(rule));
+    CHECK(rule.take_notice().find("member 2 runs an older release") != std::string::npos);
+    CHECK(takes_automatic(rule));
+    CHECK(rule.take_notice().empty());
 }
 
 TEST_CASE("empty snapshots: a commanded one counts by default, and the next automatic one does not") {
@@ -87,7 +103,7 @@ TEST_CASE("empty snapshots: a commanded one counts by default, and the next auto
 TEST_CASE("empty snapshots: the setting wins over disks and commands") {
     EmptySnapshots never(false);
     never.on_disk(0, kRoom, kRoom, kInterval);
-    never.on_peer(1, true);
+    never.on_peer(1, Need::kRoom);
     CHECK_FALSE(takes_automatic(never));
     CHECK_FALSE(takes_commanded(never));
     CHECK_FALSE(never.is_needed());
