@@ -253,19 +253,7 @@ Status Bridge::watch_container() {
 }
 
 void Bridge::watch_disks() {
-    using enum EmptySnapshots::Need;
-    for (const cluster::PeerHealth& peer : member_.health.health().peers) {
-        const bool is_older = (peer.layer_state & cluster::kJudgesEmptySnapshots) == 0;
-        if (peer.standing == cluster::Standing::kRemoved) {
-            empty_.on_peer(peer.id, kNone);
-        } else if (!peer.answers) {
-            empty_.on_silent(peer.id);
-        } else if (is_older) {
-            empty_.on_peer(peer.id, kOlderRelease);
-        } else {
-            empty_.on_peer(peer.id, (peer.layer_state & cluster::kNeedsEmptySnapshots) != 0 ? kRoom : kNone);
-        }
-    }
+    empty_.on_peers(member_.health.health().peers);
     const cluster::SnapshotKeeper& keeper = member_.snapshots;
     empty_.on_disk(keeper.log_for_backups().begin, keeper.coming_length(), keeper.log_room(),
         member_.options.snapshot_interval);

@@ -7,13 +7,14 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 #include <utility>
 
 #include "cluster_bridge/snapshot_frames.h"
 #include "cluster_member/container_signs.h"
-#include "raft/types.h"
+#include "health/member_health.h"
 
 namespace fulmar::bridge {
 
@@ -21,13 +22,6 @@ class EmptySnapshots {
   public:
     /// A start replays all that is kept.
     static constexpr std::int64_t kLogMax = std::int64_t{16} << 30;
-
-    /// Why another member needs them to count.
-    enum class Need : std::uint8_t {
-        kNone,
-        kRoom,          ///< is_needed() holds there.
-        kOlderRelease,  ///< It cannot say whether it lacks room.
-    };
 
     /// setting: Options::empty_snapshots.
     explicit EmptySnapshots(std::optional<bool> setting) : setting_(setting) {}
@@ -43,17 +37,16 @@ class EmptySnapshots {
         is_log_too_long_ = length > std::min(room / 2, kLogMax) || (room - length) / 3 < interval;
         is_log_whole_ = log_begin == 0;
     }
-    void on_peer(raft::MemberId id, Need need) {
-        if (need != Need::kNone) {
-            needy_[id] = need;
-        } else {
-            needy_.erase(id);
-        }
-    }
-    /// A member that lacks room says so again when it returns. An older one would fetch the whole log.
-    void on_silent(raft::MemberId id) {
-        if (const auto found = needy_.find(id); found != needy_.end() && found->second == Need::kRoom) {
-            needy_.erase(found);
+    void on_peers(std::span<const cluster::PeerHealth> peers) {
+        std::erase_if(needy_, [peers](const auto& each) {
+            return std::ranges::find(peers, each.first, &cluster::PeerHealth::id) == peers.end();
+        });
+        for (const cluster::PeerHealth& peer : peers) {
+            if (const Need need = need_of(peer); need != Need::kNone) {
+                needy_[peer.id] = need;
+            } else {
+                needy_.erase(peer.id);
+            }
         }
     }
 
@@ -94,18 +87,40 @@ class EmptySnapshots {
     [[nodiscard]] bool has_started_empty() const { return has_started_empty_; }
 
   private:
+    /// Why another member needs them to count.
+    enum class Need : std::uint8_t {
+        kNone,
+        kRoom,          ///< is_needed() holds there.
+        kOlderRelease,  ///< It cannot say whether it lacks room.
+    };
+
+    [[nodiscard]] Need need_of(const cluster::PeerHealth& peer) const {
+        if (peer.standing == cluster::Standing::kRemoved || (peer.answers && !peer.has_container)) {
+            return Need::kNone;
+        }
+        if (!peer.answers) {
+            // One that lacks room says so again when it returns. An older one would fetch the whole log.
+            const auto last = needy_.find(peer.id);
+            return last != needy_.end() && last->second == Need::kOlderRelease ? last->second : Need::kNone;
+        }
+        if ((peer.layer_state & cluster::kJudgesEmptySnapshots) == 0) {
+            return Need::kOlderRelease;
+        }
+        return (peer.layer_state & cluster::kNeedsEmptySnapshots) != 0 ? Need::kRoom : Need::kNone;
+    }
+
     void accept_automatic() {
         is_newest_empty_ = true;
         if (std::exchange(has_accepted_, true) || setting_.has_value()) {
             return;
         }
-        const bool is_own = needy_.empty();
-        notice_ = "empty snapshots of the Java service now free its log, because " +
-                  (is_own ? "this member" : "member " + std::to_string(needy_.begin()->first)) +
-                  (!is_own && needy_.begin()->second == Need::kOlderRelease
-                          ? " runs an older release"
-                          : " has a short disk, 16 GiB of log, or has freed its own") +
-                  ": if the service has state, restart all members with container.empty-snapshots = false";
+        const bool is_older = !needy_.empty() && needy_.begin()->second == Need::kOlderRelease;
+        notice_ =
+            "empty snapshots of the Java service now free its log, because " +
+            (needy_.empty() ? "this member" : "member " + std::to_string(needy_.begin()->first)) +
+            (is_older ? " runs an older release: if the service has state, upgrade that member, and"
+                      : " has a short disk, 16 GiB of log, or has freed its own: if the service has state,") +
+            " restart all members with container.empty-snapshots = false";
     }
 
     const std::optional<bool> setting_;

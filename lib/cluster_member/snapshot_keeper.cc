@@ -195,8 +195,8 @@ void SnapshotKeeper::use_spare() {
     }
     const auto spare = std::exchange(spare_, nullptr);
     const SnapshotHead& head = spare->head();
-    if (std::exchange(may_have_spare_, false) && !spare->error() && head.position > shelf_.newest() &&
-        head.position <= node_.durable() && is_of_this_log(head)) {
+    if (emptiness_ == Emptiness::kCounts && std::exchange(may_have_spare_, false) && !spare->error() &&
+        head.position > shelf_.newest() && head.position <= node_.durable() && is_of_this_log(head)) {
         used_spare_ = head.position;
         shelf_.put(kSpareName, used_spare_);
     }

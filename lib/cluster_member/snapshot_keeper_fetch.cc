@@ -158,8 +158,9 @@ raft::MemberId SnapshotKeeper::next_holder(HasIt has_it) const {
 }
 
 bool SnapshotKeeper::waits_for_room() const {
+    const auto is_ahead = [this](std::int64_t newest) { return newest > log_.end(); };
     return is_disk_measured_ && pauses_catchup() && held_.contains(node_.leader()) &&
-           next_holder([this](std::int64_t newest) { return newest > log_.end(); }) == raft::kNobody;
+           (fetch_.useless() > 0 || next_holder(is_ahead) == raft::kNobody);
 }
 
 raft::MemberId SnapshotKeeper::next_source() const {
@@ -195,7 +196,10 @@ void SnapshotKeeper::use_fetched(const SnapshotHead& head, bool is_ordered) {
     } else if (fetch_.may_lack_state() && emptiness_ != Emptiness::kCounts &&
                (head.position <= node_.commit() || (emptiness_ == Emptiness::kNever && may_keep_state))) {
         fetch_.refuse(
-            "the service wrote nothing to it: upgrade that member, or give all the same container.empty-snapshots");
+            std::string("the service wrote nothing to it: ") +
+            (skips_log()
+                    ? "give this member room for the whole log, or leave container.empty-snapshots at auto here if that log is gone"
+                    : "upgrade that member, or give all the same container.empty-snapshots"));
     } else if (head.position <= node_.commit()) {
         if (head.position > copy_.snapshots_until()) {
             fetch_.take();

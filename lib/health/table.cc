@@ -252,7 +252,7 @@ constexpr auto kTable = std::to_array<KindRow>({
     {Kind::kWaitsForRoom, "waits_for_room", kWarning, kMember, "fulmar_troubles", "FulmarTroubleLasts",
         "{it} keeps its log, and has no room to catch up beside that[[, with {free} free]]",
         "give its disk more space; a standby also goes on when another member of its zone has caught up, and a "
-        "Java service when another member has a recent snapshot"},
+        "Java service when another member has a recent snapshot that counts"},
     {Kind::kRingMissing, "ring_missing", kWarning, kMember, "fulmar_cluster_ring_missing",
         "FulmarClusterRingMissing", "{it} cannot make its member.ring, so commands take longer",
         "check its disk and free space; <errors> has the reason"},

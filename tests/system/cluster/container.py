@@ -145,6 +145,16 @@ class State(ContainerTest):
         await_that(lambda: cluster.settle()['requests'] >= requests, 'the state from the log')
         self.assert_refused(cluster.fulmar(member, 'cluster', 'snapshot', '--wait'), 1, 'onTakeSnapshot wrote nothing')
 
+    def test_a_member_with_another_service_lets_no_empty_snapshot_count(self):
+        cluster = self.cluster(**{'snapshot-interval': '128k'})
+        *right, wrong = cluster.members
+        for member in right:
+            (cluster.folder(member) / 'write-nothing').touch()
+        cluster.start(wrong, services=['echo'])
+        cluster.start_pairs(*right)
+        await_that(lambda: cluster.await_answers() or right[0].status()['log_end'] > 512 << 10, 'four intervals', 60)
+        self.assertEqual([member.status()['log_begin'] for member in right], [0, 0])
+
     def test_a_service_without_state_may_say_so(self):
         cluster, member = self.writing_nothing(**{'snapshot-interval': '128k', 'container.empty-snapshots': True})
         cluster.start_pairs()

@@ -1,15 +1,27 @@
 // Tests when a snapshot without state counts.
 #include "cluster_bridge/empty_snapshots.h"
 
+#include <array>
+
 #include <doctest/doctest.h>
 
 namespace fulmar::bridge::test {
 namespace {
 
-using Need = EmptySnapshots::Need;
-
 constexpr std::int64_t kInterval = 10;
 constexpr std::int64_t kRoom = 1000;
+
+constexpr std::uint8_t kContent = cluster::kJudgesEmptySnapshots;
+constexpr std::uint8_t kNeedy = kContent | cluster::kNeedsEmptySnapshots;
+constexpr std::uint8_t kOlder = 0;
+
+cluster::PeerHealth peer(raft::MemberId id, std::uint8_t state) {
+    return {.id = id,
+        .standing = cluster::Standing::kVoter,
+        .answers = true,
+        .has_container = true,
+        .layer_state = state};
+}
 
 bool takes_automatic(EmptySnapshots& rule) {
     return rule.judge(true, false).empty();
@@ -71,26 +83,38 @@ TEST_CASE("empty snapshots: the log is bounded on a large disk, and without auto
 
 TEST_CASE("empty snapshots: another member's need is followed, and is not passed on") {
     EmptySnapshots rule(std::nullopt);
-    rule.on_peer(1, Need::kRoom);
-    rule.on_peer(2, Need::kNone);
+    rule.on_peers(std::array{peer(1, kNeedy), peer(2, kContent)});
     CHECK((rule.emptiness() == cluster::Emptiness::kCounts));
     CHECK_FALSE(rule.is_needed());
-    rule.on_peer(1, Need::kNone);
+    rule.on_peers(std::array{peer(1, kContent), peer(2, kContent)});
     CHECK_FALSE(takes_automatic(rule));
 }
 
 TEST_CASE("empty snapshots: of the members that are away, only an older one lets them count") {
     EmptySnapshots rule(std::nullopt);
-    rule.on_peer(1, Need::kRoom);
-    rule.on_silent(1);
+    rule.on_peers(std::array{peer(1, kNeedy)});
+    rule.on_peers(std::array{cluster::PeerHealth{.id = 1}});
     CHECK_FALSE(takes_automatic(rule));
     CHECK(rule.take_notice().empty());
-    rule.on_peer(2, Need::kOlderRelease);
-    rule.on_silent(2);
+    rule.on_peers(std::array{peer(2, kOlder)});
+    rule.on_peers(std::array{cluster::PeerHealth{.id = 2}});
     CHECK(takes_automatic(rule));
     CHECK(rule.take_notice().find("member 2 runs an older release") != std::string::npos);
     CHECK(takes_automatic(rule));
     CHECK(rule.take_notice().empty());
+}
+
+TEST_CASE("empty snapshots: a stranger, a removed member and a forgotten one need nothing") {
+    cluster::PeerHealth stranger = peer(1, kOlder);
+    stranger.has_container = false;
+    cluster::PeerHealth removed = peer(1, kOlder);
+    removed.standing = cluster::Standing::kRemoved;
+    for (const cluster::PeerHealth& next : {stranger, removed, peer(2, kContent)}) {
+        EmptySnapshots rule(std::nullopt);
+        rule.on_peers(std::array{peer(1, kOlder)});
+        rule.on_peers(std::array{next});
+        CHECK_FALSE(takes_automatic(rule));
+    }
 }
 
 TEST_CASE("empty snapshots: a commanded one counts by default, and the next automatic one does not") {
@@ -103,7 +127,7 @@ TEST_CASE("empty snapshots: a commanded one counts by default, and the next auto
 TEST_CASE("empty snapshots: the setting wins over disks and commands") {
     EmptySnapshots never(false);
     never.on_disk(0, kRoom, kRoom, kInterval);
-    never.on_peer(1, Need::kRoom);
+    never.on_peers(std::array{peer(1, kNeedy)});
     CHECK_FALSE(takes_automatic(never));
     CHECK_FALSE(takes_commanded(never));
     CHECK_FALSE(never.is_needed());
