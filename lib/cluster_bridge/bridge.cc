@@ -169,6 +169,7 @@ class Bridge final : public cluster::ExternalService {
     std::string snapshot_failure_;
     std::string_view why_spare_;
     std::int64_t used_spare_ = -1;
+    Instant note_room_at_;
 };
 
 // ---- stages
@@ -255,6 +256,10 @@ Status Bridge::watch_container() {
 void Bridge::watch_disks() {
     empty_.on_peers(member_.health.health().peers);
     const cluster::SnapshotKeeper& keeper = member_.snapshots;
+    if (now_ >= note_room_at_ && keeper.log_room() != INT64_MAX) {
+        note_room_at_ = now_ + seconds(1);
+        empty_.note_room(keeper.log_room());
+    }
     empty_.on_disk(keeper.log_for_backups().begin, keeper.coming_length(), keeper.log_room(),
         member_.options.snapshot_interval);
     if (std::exchange(used_spare_, keeper.used_spare()) != keeper.used_spare()) {

@@ -4,6 +4,7 @@
 #pragma once
 
 #include <algorithm>
+#include <array>
 #include <cstdint>
 #include <map>
 #include <optional>
@@ -31,8 +32,15 @@ class EmptySnapshots {
     void on_loaded(bool is_empty) { is_newest_empty_ = has_started_empty_ = is_empty; }
     /// An automatic one that had failed counts after all.
     void on_spare_used() { accept_automatic(); }
+    /// Call it once a second with a room that is known. A shortage then counts only if it lasts, or is
+    /// there from the start.
+    void note_room(std::int64_t room) {
+        std::shift_left(rooms_.begin(), rooms_.end(), 1);
+        rooms_.back() = room;
+    }
     /// length: includes what the member has yet to fetch.  room: how much log the disk can hold.
     void on_disk(std::int64_t log_begin, std::int64_t length, std::int64_t room, std::int64_t interval) {
+        room = std::max(room, std::ranges::max(rooms_));
         // No log is freed before the second snapshot from now.
         is_log_too_long_ = length > std::min(room / 2, kLogMax) || (room - length) / 3 < interval;
         is_log_whole_ = log_begin == 0;
@@ -129,6 +137,7 @@ class EmptySnapshots {
     bool has_started_empty_ = false;
     bool is_log_too_long_ = false;
     bool is_log_whole_ = true;
+    std::array<std::int64_t, 6> rooms_{};
     std::map<raft::MemberId, Need> needy_;
     std::string notice_;
 };

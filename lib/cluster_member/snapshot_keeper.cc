@@ -218,11 +218,12 @@ bool SnapshotKeeper::has_just_told() const {
 void SnapshotKeeper::tell(Instant now) {
     tell_at_ = now + kTellHeldInterval;
     told_ = shelf_.newest();
+    const std::int64_t offered = has_state_in_log_only() ? -1 : told_;
     const std::optional<std::int64_t> join_at = join_position();
     for (const MemberAddress& member : options_.members) {
         if (member.id != options_.id) {
             links_.send<SnapshotHeld>(
-                member.id, [this](auto& held) { held.template set<"position">(told_); });
+                member.id, [offered](auto& held) { held.template set<"position">(offered); });
             if (join_at) {
                 links_.send<JoinAt>(member.id, [&](auto& at) { at.template set<"position">(*join_at); });
             }

@@ -165,6 +165,8 @@ class SnapshotKeeper {
     [[nodiscard]] std::int64_t backups_floor() const;
     [[nodiscard]] std::int64_t claimed_from() const;
     [[nodiscard]] std::int64_t start_for(std::int64_t position) const;
+    /// It has passed over an empty snapshot at its start, and has no better one.
+    [[nodiscard]] bool has_state_in_log_only() const;
     /// Returns what this member says in JoinAt, or nothing if it does not lead or has no state yet.
     [[nodiscard]] std::optional<std::int64_t> join_position() const;
     [[nodiscard]] bool knows_claims() const;

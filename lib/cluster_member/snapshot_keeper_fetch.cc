@@ -189,17 +189,16 @@ void SnapshotKeeper::use_fetched(const SnapshotHead& head, bool is_ordered) {
         return;
     }
     const bool would_skip_claims = join_at_ >= 0 && head.position > join_at_;
-    // A whole log may be the last copy of the state, and a log that is skipped may have it too.
-    const bool may_keep_state = skips_log() || (log_.begin_position() == 0 && log_.end() > 0);
     if (head.position <= node_.commit() && !is_of_this_log(head)) {
         fetch_.refuse("it belongs to a different history than this member's log");
     } else if (fetch_.may_lack_state() && emptiness_ != Emptiness::kCounts &&
-               (head.position <= node_.commit() || (emptiness_ == Emptiness::kNever && may_keep_state))) {
+               (head.position <= node_.commit() || emptiness_ == Emptiness::kNever)) {
         fetch_.refuse(
             std::string("the service wrote nothing to it: ") +
             (skips_log()
-                    ? "give this member room for the whole log, or leave container.empty-snapshots at auto here if that log is gone"
-                    : "upgrade that member, or give all the same container.empty-snapshots"));
+                    ? "give this member room for the whole log"
+                    : "upgrade all members, give them the same container.empty-snapshots, and let one with the whole log lead") +
+            "; if none has that log, set that key to auto here");
     } else if (head.position <= node_.commit()) {
         if (head.position > copy_.snapshots_until()) {
             fetch_.take();

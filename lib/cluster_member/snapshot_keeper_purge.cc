@@ -75,17 +75,29 @@ std::int64_t SnapshotKeeper::start_for(std::int64_t position) const {
     return log_.begin_position() == 0 ? 0 : oldest();
 }
 
+bool SnapshotKeeper::has_state_in_log_only() const {
+    return passed_over_ && log_.begin_position() == 0 && emptiness_ != Emptiness::kCounts &&
+           (is_newest_empty_ || shelf_.newest() <= *passed_over_);
+}
+
 std::optional<std::int64_t> SnapshotKeeper::join_position() const {
     if (node_.role() != raft::Role::kLeader || loading_ != nullptr) {
         return std::nullopt;
+    }
+    if (has_state_in_log_only()) {
+        return 0;  // The member replays the log, and installs no snapshot.
     }
     return keeps_history() && !FULMAR_PLANTED(kPromotedWithoutLog) ? start_for(claimed_from()) : -1;
 }
 
 /// A state that is still being rebuilt has the claims of an earlier time, or those of the first level.
 bool SnapshotKeeper::knows_claims() const {
+    // With a container, an earlier leader may have said 0 at any level, and nobody corrects that for a
+    // leader.
+    const bool is_told_of_claims =
+        join_at_ > 0 || (join_at_ == 0 && !(options_.make_external && node_.role() == raft::Role::kLeader));
     return loading_ == nullptr && state_.position() >= std::min(end_at_opening_, log_.end()) &&
-           (join_at_ < 0 || state_.history().level >= Level::kHistory);
+           (!is_told_of_claims || state_.history().level >= Level::kHistory);
 }
 
 /// Users of Aeron expect that they can give up their newest snapshot, also if it is their first.

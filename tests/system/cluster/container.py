@@ -145,6 +145,34 @@ class State(ContainerTest):
         await_that(lambda: cluster.settle()['requests'] >= requests, 'the state from the log')
         self.assert_refused(cluster.fulmar(member, 'cluster', 'snapshot', '--wait'), 1, 'onTakeSnapshot wrote nothing')
 
+    def test_a_new_member_gets_the_whole_log_if_the_leader_has_passed_over_its_snapshot(self):
+        cluster = self.cluster()
+        for member in cluster.members:
+            (cluster.folder(member) / 'write-nothing').touch()
+        cluster.start_pairs()
+        cluster.await_answers()
+        cluster.await_whole()
+        cluster.snapshot()
+        requests = cluster.settle()['requests']
+        self.restarted(cluster, **{'container.empty-snapshots': False})
+        leader = cluster.leader()
+        new = cluster.members[leader.id - 1]
+        cluster.kill_pairs(new)
+        shutil.rmtree(new.dir)
+        cluster.order(leader, 'replace', new)
+        cluster.start_pairs(new, **{'container.empty-snapshots': False})
+        cluster.await_answers(200)
+        self.assertGreater(cluster.settle()['requests'], requests)
+        self.assertNotIn('is not used', new.process.stderr)
+
+    def test_a_new_member_that_keeps_its_log_installs_no_empty_snapshot(self):
+        cluster, new = self.behind_empty_snapshots(False, is_new=True)
+        self.await_error(new, 'is not used: the service wrote nothing')
+        self.assertEqual(new.status()['log_begin'], 0)
+        cluster.kill_pairs(new)
+        cluster.start_pairs(new)
+        await_that(lambda: new.status()['log_begin'] > 0, 'the install that the error advises', 60)
+
     def test_a_member_with_another_service_lets_no_empty_snapshot_count(self):
         cluster = self.cluster(**{'snapshot-interval': '128k'})
         *right, wrong = cluster.members
@@ -184,8 +212,8 @@ class State(ContainerTest):
         free_log([each.status()['log_end'] for each in members])
         self.await_verdict(cluster, cluster.leader(), 'wrote nothing to the newest snapshot')
 
-    def behind_empty_snapshots(self, setting):
-        """Returns a member with the whole log, which the others have purged."""
+    def behind_empty_snapshots(self, setting, is_new=False):
+        """Returns the cluster, and a member with the whole log or with none. The others have purged theirs."""
         cluster = self.cluster(**{'snapshot-interval': '128k'})
         for member in cluster.members:
             (cluster.folder(member) / 'write-nothing').touch()
@@ -197,16 +225,19 @@ class State(ContainerTest):
         cluster.kill_pairs(whole)
         end = cluster.leader().status()['log_end']
         await_that(lambda: cluster.await_answers() or all(each.status()['log_begin'] > end for each in others), 'a purge', 90)
+        if is_new:
+            shutil.rmtree(whole.dir)
+            cluster.order(cluster.leader(), 'replace', whole)
         cluster.start_pairs(whole, **{'container.empty-snapshots': setting})
-        return whole
+        return cluster, whole
 
     def test_a_member_that_keeps_its_log_installs_no_empty_snapshot(self):
-        whole = self.behind_empty_snapshots(False)
+        _, whole = self.behind_empty_snapshots(False)
         self.await_error(whole, 'is not used: the service wrote nothing')
         self.assertEqual(whole.status()['log_begin'], 0)
 
     def test_by_default_a_member_catches_up_by_an_empty_snapshot(self):
-        whole = self.behind_empty_snapshots('auto')
+        _, whole = self.behind_empty_snapshots('auto')
         await_that(lambda: whole.status()['log_begin'] > 0, 'the install', 60)
 
     def write_empty_sample(self):

@@ -64,6 +64,18 @@ TEST_CASE("empty snapshots: a shortage that has cost no log leaves no trace") {
     CHECK_FALSE(takes_automatic(rule));
 }
 
+TEST_CASE("empty snapshots: a shortage counts when it has lasted") {
+    EmptySnapshots rule(std::nullopt);
+    rule.note_room(kRoom);
+    for (int second = 0; second < 6; ++second) {
+        rule.on_disk(0, 100, 100, kInterval);
+        CHECK_FALSE(rule.is_needed());
+        rule.note_room(100);
+    }
+    rule.on_disk(0, 100, 100, kInterval);
+    CHECK(rule.is_needed());
+}
+
 TEST_CASE("empty snapshots: a spare that is used counts as an automatic one") {
     EmptySnapshots rule(std::nullopt);
     CHECK_FALSE(takes_automatic(rule));
