@@ -3,7 +3,6 @@ project('fulmar', 'cpp', 'c',
     license: 'Apache-2.0',
     meson_version: '>=1.0.0',
     default_options: [
-        'cpp_std=c++20',
         'warning_level=3',
         'buildtype=debugoptimized',
         'optimization=3',
@@ -12,12 +11,15 @@ project('fulmar', 'cpp', 'c',
     ])
 
 cxx = meson.get_compiler('cpp')
+if not cxx.compiles('#include <version>\nstatic_assert(_GLIBCXX_RELEASE >= 16);', args: '-std=c++23', name: 'C++23 with the library of GCC 16')
+    error('Fulmar needs GCC 16, or clang 22 with its libstdc++, but this is @0@ @1@: name another compiler in CC and CXX'.format(cxx.get_id(), cxx.version()))
+endif
+# The Meson of Debian 12 has no such value for cpp_std. The installed headers keep to C++20 (lib/decisions/0171).
+add_project_arguments('-std=c++23', language: 'cpp')
 add_project_arguments(
     cxx.get_supported_arguments(
         '-Wshadow', '-Wconversion', '-Wold-style-cast', '-Wcast-align', '-Wformat=2', '-Wundef',
-        '-Wno-missing-field-initializers',
-        # g++ 12 sees overlaps in std::string concatenation that are not there
-        '-Wno-restrict', '-fno-omit-frame-pointer',
+        '-Wno-missing-field-initializers', '-fno-omit-frame-pointer',
         # The libraries are position-independent. Without this flag, g++ inlines none of their exported functions.
         '-fno-semantic-interposition'),
     language: 'cpp')

@@ -12,7 +12,6 @@
 
 #include "base/assert.h"
 #include "pmd_glue/adoption.h"
-#include "pmd_glue/await_condition.h"
 #include "pmd_glue/eal.h"
 #include "pmd_glue/signal_scope.h"
 
@@ -96,7 +95,7 @@ void DeviceReset::run() {
     const auto is_wanted = [this] { return is_over_ || (is_asked_ && stopped_ == all_queues_); };
     while (!is_over_) {
         if (!runs_timers) {
-            await_condition(changed_, lock, is_wanted);
+            changed_.wait(lock, is_wanted);
         } else if (!changed_.wait_for(lock, kTimerInterval, is_wanted)) {
             lock.unlock();  // a timer may ask for a reset
             run_timers();

@@ -25,7 +25,19 @@ jobs:
       # The tests make namespaces, mounts and interfaces.
       options: --privileged --init --shm-size 8g
     steps:
-      - run: apt-get update -qq && apt-get install -y -qq --no-install-recommends git ca-certificates zstd
+      - run: apt-get update -qq && apt-get install -y -qq --no-install-recommends git ca-certificates zstd bzip2
+      - uses: mamba-org/setup-micromamba@v2
+        with: {environment-name: tools, create-args: -c conda-forge gxx_impl_linux-64=16 cmake=4.4, init-shell: none}
+      - name: Make them the defaults, with Debian's headers and libraries
+        run: |
+          tools=$MAMBA_ROOT_PREFIX/envs/tools
+          for name in cc gcc c++ g++; do
+            printf '#!/bin/sh\nexec %s --sysroot=/ "$@"\n' "$tools/bin/x86_64-conda-linux-gnu-$name" >/usr/local/bin/$name
+            chmod 755 /usr/local/bin/$name
+          done
+          ln -s "$tools/bin/cmake" /usr/local/bin
+          cp -L "$tools/lib/libstdc++.so.6" /usr/local/lib
+          echo /usr/local/lib >/etc/ld.so.conf.d/00-gcc.conf && ldconfig
       - uses: actions/checkout@v4
         with:
           fetch-depth: 0

@@ -2,6 +2,7 @@
 #include <cerrno>
 #include <mutex>
 #include <system_error>
+#include <unistd.h>
 #include <utility>
 
 #include "apps/daemon/invocation.h"
@@ -16,8 +17,6 @@
 #include "drivers/memory_map/system_clock.h"
 #include "drivers/output/output.h"
 #include "drivers/packet_dpdk/address_hold.h"
-
-extern char** environ;
 
 namespace fulmar::archived {
 namespace {

@@ -2,11 +2,11 @@
 /// threads: one; blocks on files.
 #pragma once
 
+#include <unistd.h>
+
 #include "apps/daemon/invocation.h"
 #include "apps/fulmar-node/settings.h"
 #include "apps/watch/status_pages.h"
-
-extern char** environ;
 
 namespace fulmar::noded {
 

@@ -23,8 +23,6 @@
 #include "drivers/packet_dpdk/address_hold.h"
 #include "fulmar/client.h"
 
-extern char** environ;
-
 namespace fulmar::fulmard {
 namespace {
 

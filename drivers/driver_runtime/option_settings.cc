@@ -1,6 +1,7 @@
 #include "drivers/driver_runtime/option_settings.h"
 
 #include <string_view>
+#include <unistd.h>
 #include <utility>
 
 #include "config/port_spec.h"
@@ -13,8 +14,6 @@
 #include "drivers/secure_dir/secure_folder.h"
 #include "fulmar/client.h"
 #include "net/fault_spec.h"
-
-extern char** environ;
 
 namespace fulmar::drivers {
 namespace {

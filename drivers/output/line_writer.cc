@@ -14,7 +14,6 @@
 #include <utility>
 
 #include "drivers/workers/start_thread.h"
-#include "pmd_glue/await_condition.h"
 
 namespace fulmar::drivers {
 namespace {
@@ -57,7 +56,7 @@ struct LineWriter::Queue {
 void LineWriter::Queue::run() {
     std::unique_lock lock(mutex);
     for (;;) {
-        pmd_glue::await_condition(changed, lock, [this] { return is_closed || !lines.empty(); });
+        changed.wait(lock, [this] { return is_closed || !lines.empty(); });
         if (is_closed) {
             return;
         }
@@ -98,7 +97,7 @@ LineWriter::~LineWriter() {
     std::unique_lock lock(queue_->mutex);
     queue_->is_closed = true;
     queue_->changed.notify_all();
-    pmd_glue::await_condition(queue_->changed, lock, [this] { return !queue_->is_reporting; });
+    queue_->changed.wait(lock, [this] { return !queue_->is_reporting; });
 }
 
 void LineWriter::write(std::string line) {

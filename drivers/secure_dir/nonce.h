@@ -3,6 +3,7 @@
 #pragma once
 
 #include <array>
+#include <bit>
 #include <cstddef>
 #include <cstdint>
 
@@ -18,7 +19,7 @@ using Iv = std::array<std::byte, secure::kIvBytes>;
     constexpr std::size_t kCounterAt = secure::kIvBytes - sizeof counter;
     Iv nonce = iv;
     base::store_le(nonce.data(), kCounterAt,
-        base::load_le<std::uint64_t>(iv.data(), kCounterAt) ^ __builtin_bswap64(counter));
+        base::load_le<std::uint64_t>(iv.data(), kCounterAt) ^ std::byteswap(counter));
     return nonce;
 }
 

@@ -13,7 +13,6 @@
 #include "drivers/secret_file/secret_file.h"
 #include "drivers/status_server/connections.h"
 #include "drivers/workers/start_thread.h"
-#include "pmd_glue/await_condition.h"
 
 namespace fulmar::drivers {
 namespace {
@@ -123,8 +122,7 @@ class StatusServer::Core {
 
     void make_pages(const std::stop_token& stop) {
         std::unique_lock lock(mutex_);
-        while (pmd_glue::await_condition(has_jobs_, lock, stop, [this] { return !jobs_.empty(); }) &&
-               !stop.stop_requested()) {
+        while (has_jobs_.wait(lock, stop, [this] { return !jobs_.empty(); }) && !stop.stop_requested()) {
             const Job job = std::move(jobs_.front());
             jobs_.pop_front();
             lock.unlock();

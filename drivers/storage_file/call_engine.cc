@@ -12,7 +12,6 @@
 
 #include "drivers/storage_file/io_engine.h"
 #include "drivers/workers/start_thread.h"
-#include "pmd_glue/await_condition.h"
 
 namespace fulmar::drivers {
 
@@ -101,8 +100,7 @@ class SyncThreads {
     [[nodiscard]] IoJob* await_job() {
         std::unique_lock lock(mutex_);
         IoJob* job = nullptr;
-        pmd_glue::await_condition(
-            begun_, lock, [&] { return (job = waiting_.pop()) != nullptr || is_closing_; });
+        begun_.wait(lock, [&] { return (job = waiting_.pop()) != nullptr || is_closing_; });
         return job;
     }
 

@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "drivers/workers/start_thread.h"
-#include "pmd_glue/await_condition.h"
 
 namespace fulmar::drivers {
 
@@ -48,7 +47,7 @@ void WorkerThreads::work() {
     std::unique_lock lock(mutex_);
     for (;;) {
         ++idle_;
-        pmd_glue::await_condition(changed_, lock, [this] { return !jobs_.empty() || is_closing_; });
+        changed_.wait(lock, [this] { return !jobs_.empty() || is_closing_; });
         --idle_;
         if (jobs_.empty()) {
             return;

@@ -1,6 +1,7 @@
 // What comes in: frames, and the answers they call for. What goes out is in ip_stack_tx.cc.
 #include "net/ip_stack.h"
 
+#include <bit>
 #include <cstring>
 
 #include "base/assert.h"
@@ -182,7 +183,7 @@ Verdict IpStack::on_udp(
     out.binding = static_cast<std::uint16_t>(binding - 1);
     // Field by field: building the address elsewhere and copying it stalls on the store just made.
     out.source.ip.bytes = {};
-    const auto source = __builtin_bswap32(ip.source);
+    const auto source = std::byteswap(ip.source);
     std::memcpy(out.source.ip.bytes.data(), &source, sizeof source);
     out.source.ip.family = port::IpAddress::Family::kV4;
     out.source.port = udp->source_port;

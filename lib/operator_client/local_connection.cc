@@ -1,5 +1,6 @@
 #include "operator_client/local_connection.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "fulmar/sbe/encoder.h"
@@ -28,12 +29,12 @@ LocalConnection::LocalConnection(Client& client, Streams streams, Author author,
 
 void LocalConnection::begin(const Request& request) {
     const std::int64_t correlation_id = client_.next_correlation_id();
-    std::vector<std::byte> bytes(sbe::encoded_length<cluster::OperatorRequest>);
+    std::vector<std::byte> bytes(sbe::encoded_length<cluster::OperatorRequest> + request.rest.size());
     sbe::Encoder<cluster::OperatorRequest>(bytes)
         .set<"correlationId">(correlation_id)
         .set<"verb">(request.verb)
         .set<"memberId">(request.member_id);
-    bytes.insert(bytes.end(), request.rest.begin(), request.rest.end());
+    std::ranges::copy(request.rest, bytes.begin() + sbe::encoded_length<cluster::OperatorRequest>);
     if (!cluster::is_question(request.verb)) {
         append_author(bytes);
     }

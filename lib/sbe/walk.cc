@@ -12,22 +12,9 @@ namespace {
 using ir::Primitive;
 
 template <class T>
-T swapped(T value) {
-    if constexpr (sizeof(T) == 2) {
-        return static_cast<T>(__builtin_bswap16(static_cast<std::uint16_t>(value)));
-    } else if constexpr (sizeof(T) == 4) {
-        return static_cast<T>(__builtin_bswap32(static_cast<std::uint32_t>(value)));
-    } else if constexpr (sizeof(T) == 8) {
-        return static_cast<T>(__builtin_bswap64(static_cast<std::uint64_t>(value)));
-    } else {
-        return value;
-    }
-}
-
-template <class T>
 T load(const std::byte* bytes, std::uint64_t offset, ir::ByteOrder byte_order) {
     const T value = base::load_le<T>(bytes, offset);
-    return byte_order == ir::ByteOrder::kBigEndian ? swapped(value) : value;
+    return byte_order == ir::ByteOrder::kBigEndian ? std::byteswap(value) : value;
 }
 
 ir::Value load_value(

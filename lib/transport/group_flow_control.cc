@@ -23,7 +23,7 @@ std::int64_t GroupFlowControl::lowest() const {
 std::int64_t GroupFlowControl::lowest_of_quorum() const {
     FULMAR_SIM_ASSERT(
         options_.size_min > 0 && has_required_receivers(), "only a complete quorum sets the limit");
-    std::array<std::int64_t, kReceiversMax> limits;
+    std::array<std::int64_t, kReceiversMax> limits{};
     const auto end = std::transform(receivers_.begin(), receivers_.begin() + count_, limits.begin(),
         [](const Receiver& receiver) { return receiver.limit; });
     const auto last = limits.begin() + options_.size_min - 1;

@@ -12,7 +12,7 @@ if ! command -v $compiler >/dev/null || ! command -v qemu-aarch64 >/dev/null; th
 fi
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
-flags=(-std=c++20 -pthread -I. -Ilib -Werror -Wall -Wextra -Wpedantic -Wshadow -Wconversion -Wold-style-cast -Wcast-align -Wformat=2
+flags=(-std=c++23 -pthread -I. -Ilib -Werror -Wall -Wextra -Wpedantic -Wshadow -Wconversion -Wold-style-cast -Wcast-align -Wformat=2
     -Wundef -Wno-missing-field-initializers -Wno-restrict -DDOCTEST_CONFIG_SUPER_FAST_ASSERTS)
 
 # unit NAME OPTIMIZATION SOURCE...: the sources are compiled as one, as in the usual build.

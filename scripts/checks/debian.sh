@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Builds and tests this checkout on another release of Debian, with its compiler and its DPDK. What is committed is tested.
+# Builds and tests this checkout on another release of Debian, with its libraries and this machine's compiler. What is committed is tested.
 set -euo pipefail
 
 usage() {
@@ -53,12 +53,13 @@ fi
 # What is mounted and started here goes with the namespace, and that goes with this process.
 # shellcheck disable=SC2016
 exec unshare --mount --pid --fork --kill-child sh -ec '
-    root=$1; shift
+    root=$1 top=$2; shift 2
     mount --make-rprivate /
     mount --bind "$root" "$root"
     mount -t proc proc "$root/proc"
     mount --rbind /sys "$root/sys"
     mount --rbind /dev "$root/dev"
+    "$top/scripts/checks/lend_tools.sh" "$root"
     exec chroot "$root" env HOME=/root LANG=C.UTF-8 sh -ec "
         cd /fulmar
         scripts/setup
@@ -66,4 +67,4 @@ exec unshare --mount --pid --fork --kill-child sh -ec '
         scripts/build -- \$(python3 scripts/checks/test_targets.py build $*)
         for suite in $*; do suites=\"\$suites --suite \$suite\"; done
         exec meson test -C build --no-rebuild --print-errorlogs -t 8 \$suites"
-' sh "$root" "${suites[@]}"
+' sh "$root" "$top" "${suites[@]}"

@@ -46,10 +46,10 @@ def from_debian(release: str, architecture: str, *packages: str) -> pathlib.Path
 
 
 def compiler_for(platform: str) -> list[str]:
-    if platform == 'el9':  # It has the oldest compiler and fmt too.
+    if platform == 'el9':  # It has the oldest fmt too.
         if not (CACHE / 'el9/include/fmt').exists():
             output_of('micromamba', 'create', '-y', '-p', CACHE / 'el9', '-c', 'conda-forge', 'sysroot_linux-64=2.34', 'fmt=8')
-        return ['g++-11', f'--sysroot={next(CACHE.glob("el9/*/sysroot"))}', f'-isystem{CACHE}/el9/include',
+        return ['g++', f'--sysroot={next(CACHE.glob("el9/*/sysroot"))}', f'-isystem{CACHE}/el9/include',
                 '-idirafter/usr/include', '-idirafter/usr/include/x86_64-linux-gnu']
     if platform == 'dpdk':
         headers = from_debian('sid', 'amd64', 'libdpdk-dev')
@@ -72,8 +72,8 @@ def main() -> int:
     parser.add_argument('--only', nargs='+', choices=PLATFORMS, default=PLATFORMS)
     parser.add_argument('--files', default='', metavar='PATTERN', help='only the compilations whose file matches')
     options = parser.parse_args()
-    if not all(map(shutil.which, ('g++-11', CROSS, 'micromamba'))):
-        print("platforms: it needs micromamba, and Debian's g++-11 and g++-aarch64-linux-gnu")
+    if not all(map(shutil.which, (CROSS, 'micromamba'))):
+        print("platforms: it needs micromamba, and Debian's g++-aarch64-linux-gnu")
         return 77
     entries = [each for each in json.loads((ROOT / 'build/compile_commands.json').read_text())
                if re.match(r'(lib|pmd_glue|drivers|apps/(?!examples)|perf/e2e).*\.(cc|cpp)\.o', each['output']) and

@@ -27,6 +27,7 @@ from new_lines import ROOT, Changes, Unavailable, changes, git, need
 # This base moves often. Moving lint_base with it would exempt annotated files from mypy.
 BASE = pathlib.Path(__file__).with_name('tidy_base')
 CACHE = pathlib.Path(os.environ.get('XDG_CACHE_HOME') or pathlib.Path.home() / '.cache', 'fulmar/tidy')
+TIDY = 'clang-tidy-22'
 # A test is one thread when it reads its environment.
 TEST_CHECKS = '--checks=-concurrency-mt-unsafe'
 
@@ -67,7 +68,7 @@ def compilations(build: pathlib.Path, changed: Changes) -> dict[str, set[str]]:
 def marks_of(changed: Changes) -> dict[str, pathlib.Path]:
     """By source, the file that exists if these checks have found nothing in these lines of this content."""
     # The version's further lines name the machine's processor.
-    version = re.findall(r'.*version.*', subprocess.check_output(['clang-tidy', '--version'], text=True))
+    version = re.findall(r'.*version.*', subprocess.check_output([TIDY, '--version'], text=True))
     checks = (version, (ROOT / '.clang-tidy').read_bytes(), TEST_CHECKS)
     return {file: CACHE / hashlib.sha256(repr((checks, file, lines, (ROOT / file).read_bytes())).encode()).hexdigest()
             for file, lines in changed.items()}
@@ -76,7 +77,7 @@ def marks_of(changed: Changes) -> dict[str, pathlib.Path]:
 def read(build: pathlib.Path, unit: str, changed: Changes) -> tuple[str, set[str]]:
     """Returns the findings in one compilation, and the files that have none."""
     lines = json.dumps([{'name': name, 'lines': ranges} for name, ranges in changed.items()])
-    result = subprocess.run(['clang-tidy', '-p', str(build), '--quiet', '--header-filter=.*', f'--line-filter={lines}',
+    result = subprocess.run([TIDY, '-p', str(build), '--quiet', '--header-filter=.*', f'--line-filter={lines}',
                              *([TEST_CHECKS] if unit.startswith('tests/') else []), str(build / unit)],
                             capture_output=True, text=True, check=False)
     if result.returncode == 0:
@@ -105,7 +106,7 @@ def whole_product() -> Changes:
 
 
 def tidy(build: pathlib.Path, reads_all: bool, most: int | None) -> int:
-    need('clang-tidy')
+    need(TIDY)
     if not (build / 'compile_commands.json').exists():
         raise Unavailable(f'{build} is not configured; run scripts/build')
     changed = whole_product() if reads_all else changes('.c', '.cc', '.h', base=BASE)

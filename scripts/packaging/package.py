@@ -26,7 +26,7 @@ import zipfile
 from image import write_image
 from manuals import completion, manual
 from staging import install_into, output_of
-from tarball import cipher_library, write_tarball
+from tarball import cipher_library, libraries_of, write_tarball
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 DAEMONS = ['fulmard', 'fulmar-archive', 'fulmar-node']
@@ -171,6 +171,15 @@ def add_services(out: pathlib.Path) -> None:
         (package / 'DEBIAN' / script).chmod(0o755)
 
 
+def add_cxx_runtime(package: pathlib.Path, programs: list[pathlib.Path]) -> None:
+    """Debian's is too old for these programs. No others load this one."""
+    runtime = next(path for path in libraries_of(programs) if path.name.startswith('libstdc++.'))
+    (package / 'usr/lib/fulmar').mkdir()
+    output_of('strip', '--strip-unneeded', '-o', package / 'usr/lib/fulmar' / runtime.name, runtime)
+    for program in programs:
+        output_of('patchelf', '--set-rpath', '$ORIGIN/../lib/fulmar', program)
+
+
 def shared_libraries(programs: list[pathlib.Path]) -> str:
     """The packages that have them, with the versions that they need."""
     with tempfile.TemporaryDirectory() as folder:
@@ -184,7 +193,7 @@ def write_package(build: pathlib.Path, out: pathlib.Path, name: str, needs: str,
     (folder / 'DEBIAN').mkdir(exist_ok=True)
     documents = folder / 'usr/share/doc' / name
     documents.mkdir(parents=True)
-    shutil.copy(build / C_LICENSES if name in WITH_C_LIBRARY else ROOT / 'LICENSE', documents / 'copyright')
+    shutil.copy(build / C_LICENSES if name in ('fulmar', *WITH_C_LIBRARY) else ROOT / 'LICENSE', documents / 'copyright')
     fields = {
         'Package': name, 'Version': number, 'Architecture': output_of('dpkg', '--print-architecture').strip(),
         'Maintainer': output_of('git', '-C', ROOT, 'log', '-1', '--format=%an <%ae>').strip(),
@@ -215,6 +224,7 @@ def write_debian_packages(build: pathlib.Path, wheel: pathlib.Path, jar: pathlib
         add_control_file(out / 'libfulmar-c1', 'triggers', 'activate-noawait ldconfig\n')
         programs = [out / 'fulmar/usr/bin' / program for program in PROGRAMS]
         library = next((out / 'libfulmar-c1').rglob('libfulmar_c.so.1')).resolve()
+        add_cxx_runtime(out / 'fulmar', list((out / 'fulmar/usr/bin').iterdir()))
         needs, runtime = shared_libraries(programs), shared_libraries([library])
         split_symbols(out, [*(out / 'fulmar/usr/bin').iterdir(), library])
         library.chmod(0o644)

@@ -12,7 +12,7 @@ from typing import Iterable
 
 from staging import HERE, install_into, output_of
 
-NOT_PACKED = re.compile(r'ld-linux|lib(c|m|dl|rt|pthread|stdc\+\+|gcc_s)\.so')
+NOT_PACKED = re.compile(r'ld-linux|lib(c|m|dl|rt|pthread|gcc_s)\.so')
 # These are only for a machine that lacks them, because the machine's own get its updates.
 SPARES = {'lib/openssl': ('libssl.', 'libcrypto.'), 'lib/rdma': ('libibverbs.', 'libmlx', 'libmana.', 'libnl-')}
 # The first needs D-Bus, and the second takes interfaces that nobody has named.
@@ -31,6 +31,8 @@ of drivers was also blanked. No machine code was changed. scripts/packaging/tarb
 `apt-get source SOURCE=VERSION` fetches a library's source on {system}. The file SOURCE_VERSION in this
 folder has its copyright and terms, and common-licenses/ has the full licences. The last column says LGPL if that file names the
 LGPL. Fulmar's programs load the libraries dynamically, so you may replace each by your own build.
+
+libstdc++ is GCC's, without its debug symbols. Its terms and the place of its source are at the end of the file fulmar.
 
 """
 
@@ -64,6 +66,8 @@ def add_libraries(top: pathlib.Path, programs: list[pathlib.Path]) -> set[pathli
         copy.parent.mkdir(exist_ok=True)
         # DPDK would load all drivers in this folder of the machine. pmd_glue/packed_drivers.h loads the listed ones instead.
         copy.write_bytes(library.read_bytes().replace(folder, bytes(len(folder))))
+        if name.startswith('libstdc++.'):
+            output_of('strip', '--strip-unneeded', copy)
         set_run_path(copy, '$ORIGIN')
         if name.startswith('libxdp.'):
             shutil.copytree(library.parent / 'bpf', top / 'lib/bpf', ignore=shutil.ignore_patterns('xdpfilt*', 'xdpdump*'))

@@ -42,7 +42,8 @@ def build(commit, targets):
         fcntl.flock(lock, fcntl.LOCK_EX)  # while another run builds it
         if not os.path.exists(tree):
             _unpack(commit, tree)
-        _run('scripts/build', '--', *targets.values(), cwd=tree)
+        # The releases were made with Debian's compiler.
+        _run('env', 'CC=ccache /usr/bin/gcc', 'CXX=ccache /usr/bin/g++', 'scripts/build', '--', *targets.values(), cwd=tree)
     return {name: os.path.join(tree, 'build', target) for name, target in targets.items()}
 
 

@@ -95,7 +95,7 @@ class Installed(SystemTest):
 
     def test_the_c_library_stands_alone(self):
         library = os.path.join(os.path.dirname(self.packages), 'libfulmar_c.so.1')
-        self.assertEqual(self.libraries_of(library), RUNTIME)
+        self.assertEqual(self.libraries_of(library), RUNTIME - {'libstdc++'})
         self.assertRegex(self.output_of(['readelf', '--dynamic', library]), r'FLAGS_1.* NODELETE')
 
     def test_a_program_may_have_the_static_libraries_and_the_c_library(self):

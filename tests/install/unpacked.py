@@ -10,7 +10,7 @@ import zipfile
 from harness import SystemTest, main, run, udp_ports
 from tarball import assemble
 
-NEWEST = {'GLIBC': (2, 34), 'GLIBCXX': (3, 4, 29), 'CXXABI': (1, 3, 13), 'GCC': (7, 0, 0), 'OPENSSL': (3, 0, 3)}
+NEWEST = {'GLIBC': (2, 34), 'GCC': (7, 0, 0), 'OPENSSL': (3, 0, 3)}
 
 
 class Unpacked(SystemTest):
@@ -31,6 +31,11 @@ class Unpacked(SystemTest):
             r'\b([A-Z]+)_([\d.]+)$', run(['objdump', '-p', file]).stdout.partition('Version References')[2], re.M)}
         self.assertIn(('fulmard', 'GLIBC', '2.34'), needs)
         self.assertEqual([need for need in needs if tuple(map(int, need[2].split('.'))) > NEWEST.get(need[1], (999,))], [])
+
+    def test_nothing_loads_the_machines_libstdcxx(self):
+        for file in [*self.top.glob('bin/*'), self.top / 'lib/libfulmar_c.so']:
+            loaded = {pathlib.Path(each).resolve() for each in re.findall(r'=> (.*)/libstdc', run(['ldd', file]).stdout)}
+            self.assertEqual(loaded, {self.top / 'lib'} if file.parent.name == 'bin' else set(), file)
 
     def test_the_notice_names_the_source_of_each_changed_library(self):
         notice = (self.top / 'licenses/CHANGED-LIBRARIES').read_text()

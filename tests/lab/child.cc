@@ -12,8 +12,6 @@
 #include <unistd.h>
 #include <utility>
 
-extern char** environ;
-
 namespace fulmar::lab {
 
 Result<Child> Child::start(

@@ -43,6 +43,10 @@ def made(run, release, path):
     return path
 
 
+def lend_tools(root):
+    command(f'{ROOT}/scripts/checks/lend_tools.sh', root)
+
+
 def packages(run, release):
     """A folder with those of this checkout. Each release has libraries of its own, so another one builds them itself, from what
     is committed, where scripts/checks/debian.sh builds, too."""
@@ -60,6 +64,7 @@ def packages(run, release):
     for name in ('proc', 'sys', 'dev'):
         command('mount', '--rbind', f'/{name}', f'{root}/{name}')
     try:
+        lend_tools(root)
         command('chroot', root, *ENVIRONMENT, 'HOME=/root', '/fulmar/scripts/setup')  # A new system has no Python.
         command('chroot', root, *ENVIRONMENT, 'HOME=/root', '/fulmar/scripts/package', '--out', '/fulmar/packages')
     finally:

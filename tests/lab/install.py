@@ -10,7 +10,7 @@ import shutil
 import sys
 
 import lab
-from debian import ROOT, Debian, command, own_release, packages
+from debian import ROOT, Debian, command, lend_tools, own_release, packages
 from harness.config import config_text
 from install_bypass import play_bypass
 from install_hosts import HOSTS_NEED, hosts_disk
@@ -81,6 +81,7 @@ def try_libraries(debian, step):
     """With pkg-config, CMake and Meson, in this order: a library is not to hide that another lacks something."""
     shutil.copytree(f'{ROOT}/tests/install/user', f'{debian.root}/user')
     debian.install('g++', 'pkg-config', package(debian, 'libfulmar-dev'), package(debian, 'libfulmar-c1'))
+    lend_tools(debian.root)
     assert not glob.glob(f'{debian.root}/usr/include/dpdk')
     step('client by pkg-config', lambda: debian.do(PKG_CONFIG % ('client', 'client', 'fulmar')))
     step('its message', lambda: debian.do(MESSAGE % '/tmp/client', 'fulmar'), 'hello', 'hello')
@@ -88,7 +89,7 @@ def try_libraries(debian, step):
     step('its echo', lambda: debian.do(f'{AS_USER}; /tmp/socket_driver', 'fulmar'), 'hello')
     step('C by pkg-config', lambda: debian.do('gcc -std=c99 /user/c/stream.c -o /tmp/c $(pkg-config --cflags --libs fulmar-c)'))
     step('its stream', lambda: debian.do('/tmp/c', 'fulmar'), 'hello')
-    debian.install('cmake', 'make', package(debian, 'libfulmar-driver-dev'))
+    debian.install('make', package(debian, 'libfulmar-driver-dev'))
     step('driver by pkg-config', lambda: debian.do(PKG_CONFIG % ('driver', 'driver', 'fulmar-driver')))
     step('its own message', lambda: debian.do('/tmp/driver', 'fulmar'), 'hello')
     step('all by CMake', lambda: debian.do('cmake -S /user -B /tmp/made && cmake --build /tmp/made'))
@@ -134,6 +135,7 @@ def try_sites(debian, options, step):
     else:
         debian.apt('update')
         debian.install('g++', 'make', 'pkg-config', package(debian, 'libfulmar-dev'), package(debian, 'libfulmar-c1'))
+        lend_tools(debian.root)
         step('programs of a site', lambda: debian.do('cd /root; fulmar new bank; make -C bank CXXFLAGS='))
     with hosts_disk(debian) as disk:
         if options.only in (None, 'site'):

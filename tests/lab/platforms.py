@@ -14,7 +14,7 @@ from platforms_networks import play_networks
 
 PARTS = ('el9', 'debian', 'card', 'networks')
 # The guide's two examples. A user's machine has no variable but the path.
-BUILD = 'fulmar new feed --stream; fulmar new bank; make -j2 -C feed CXX=g++-11; make -j2 -C bank CXX=g++-11'
+BUILD = 'fulmar new feed --stream; fulmar new bank; make -j2 -C feed; make -j2 -C bank'
 STREAM = """
 feed/subscriber --fulmar-port %s >/tmp/quotes &
 feed/publisher --fulmar-port %s aeron:udp?endpoint=10.77.0.2:40123
@@ -105,7 +105,7 @@ def play(run):
         top = next(pathlib.Path(folder).glob('fulmar_*'))
         with contextlib.chdir(folder):
             run.say('building the examples')
-            command('env', '-i', f'PATH={top}/bin:/usr/bin', 'PKG_CONFIG_LIBDIR=/nowhere', 'sh', '-ec', BUILD)
+            command('env', '-i', f'PATH={top}/bin:/usr/local/bin:/usr/bin', 'PKG_CONFIG_LIBDIR=/nowhere', 'sh', '-ec', BUILD)
             return {'test': 'platforms', 'pass': True, **{part: play_part(run, part, top) for part in run.options.only}}
 
 
@@ -114,7 +114,7 @@ if __name__ == '__main__':
     arguments.add_argument('--only', nargs='+', choices=PARTS, default=PARTS)
     arguments.add_argument('--tarball', metavar='FILE', help='take this one instead of making one')
     arguments.parse_args()
-    if os.geteuid() != 0 or not all(map(shutil.which, ('debootstrap', 'micromamba', 'g++-11'))):
-        print('scripts/lab: platforms skipped; it needs root, debootstrap, micromamba and g++-11')
+    if os.geteuid() != 0 or not all(map(shutil.which, ('debootstrap', 'micromamba'))):
+        print('scripts/lab: platforms skipped; it needs root, debootstrap and micromamba')
         sys.exit(77)
     lab.main(arguments, play)

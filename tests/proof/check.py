@@ -21,7 +21,7 @@ ROOT = translate.HERE.parents[1]
 # Debian's z3 is a module of Debian's Python.
 PYTHON_WITH_Z3 = '/usr/bin/python3'
 # The translation to C++ checks no ranges, so the compiler checks the indexes.
-COMPILE = ['g++', '-std=c++20', '-fsanitize=bounds-strict', '-fsanitize-undefined-trap-on-error']
+COMPILE = ['g++', '-std=c++23', '-fsanitize=bounds-strict', '-fsanitize-undefined-trap-on-error']
 
 
 class Failed(Exception):

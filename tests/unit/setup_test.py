@@ -33,7 +33,7 @@ class WithoutApt(unittest.TestCase):
         self.assertEqual((done.returncode, re.findall('^  (.*)', done.stderr, re.M)), (2, ['Ninja (program ninja)']))
 
     def test_it_lists_what_is_too_old_and_points_to_the_tarball(self):
-        for program, words in (('c++', 'GCC 11'), ('python3', 'Python 3.11')):
+        for program, words in (('c++', 'GCC 16'), ('python3', 'Python 3.11')):
             self.assertRegex(self.setup(old=program).stderr, f':\\n  .*{words} or later.*\\n.*tarball')
 
     def test_it_lists_each_library_that_the_build_asks_for(self):

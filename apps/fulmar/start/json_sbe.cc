@@ -43,7 +43,7 @@ const std::string& name_of_part(const auto& part) {
 }
 
 /// Returns null for a key that is not there.
-const Input& value_in(const Input& object, const std::string& key) {
+const Input& value_in(const Input& object, std::string_view key) {
     static const Input none;
     const auto found = object.find(key);
     return found == object.end() ? none : *found;

@@ -14,7 +14,6 @@
 #include "cluster_member/member_counters.h"
 #include "drivers/memory_map/system_clock.h"
 #include "drivers/workers/start_thread.h"
-#include "pmd_glue/await_condition.h"
 
 namespace fulmar::watch {
 namespace {
@@ -149,7 +148,7 @@ class ServiceMonitor::Core {
             if (std::unique_lock lock(mutex_); !is_wanted()) {
                 view_.reset();
                 maker.reset();
-                pmd_glue::await_condition(has_changed_, lock, stop, [this] { return is_wanted(); });
+                has_changed_.wait(lock, stop, [this] { return is_wanted(); });
                 continue;
             }
             if (!maker) {

@@ -1,13 +1,15 @@
 # The stable C interface. It has a driver on kernel sockets inside.
 fulmar_c_inc = include_directories('.')
-# It needs only the C and C++ runtimes and OpenSSL, so that a wheel or a jar can carry it.
+# It needs only glibc, libgcc and OpenSSL, so that a wheel or a jar can carry it.
 # A system without pugixml's archive gets its shared library.
 static_pugixml_dep = dependency('pugixml', static: true)
 fulmar_c_link_args = ['-Wl,--version-script=' + meson.current_source_dir() / 'exports.map', '-Wl,--gc-sections',
     # Its own calls reach its own functions, even if a process has loaded two versions of it.
     '-Wl,-Bsymbolic',
     # Its threads, and its handlers for exit and fork, outlive a dlclose().
-    '-Wl,-z,nodelete']
+    '-Wl,-z,nodelete',
+    # A machine that only runs Python or Java may have an older libstdc++. exports.map hides this copy.
+    get_option('b_sanitize') == 'none' and not get_option('fuzz') ? '-static-libstdc++' : []]
 fulmar_c_lib = shared_library('fulmar_c',
     'application.cc', 'batch.cc', 'bench.cc', 'client.cc', 'cluster.cc', 'errors.cc', 'gateway.cc', 'handles.cc', 'options.cc',
     'own_driver.cc', 'replica.cc', 'schema.cc', 'streams.cc', 'topics.cc',
@@ -34,4 +36,4 @@ foreach package : ['libcli11-dev', 'libpugixml-dev', 'libtomlplusplus-dev']
     terms = '/usr/share/doc' / package / 'copyright'
     fulmar_c_terms += import('fs').exists(terms) ? files(terms) : []
 endforeach
-fulmar_c_licenses = configure_file(output: 'LICENSES', command: ['cat', fulmar_c_terms], capture: true)
+fulmar_c_licenses = configure_file(output: 'LICENSES', command: ['cat', fulmar_c_terms, files('libstdc++.txt')], capture: true)

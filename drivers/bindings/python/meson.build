@@ -19,7 +19,7 @@ subdir('fulmar')
 alias_target('python-package', python_package)
 
 python_wheel_dir = get_option('datadir') / 'fulmar'
-# The tag promises no range of distributions, because the libraries need the glibc and libstdc++ of the machine that built them.
+# The tag promises no range of distributions, because the libraries need the glibc of the machine that built them.
 python_wheel = custom_target('wheel', input: [python_package, fulmar_c_licenses],
     output: 'fulmar_client-@0@-cp311-abi3-@1@.whl'.format(meson.project_version(), python_facts[2].underscorify()),
     command: [python_exe, '-B', files('wheel_build/pack.py'), meson.project_version(), '@OUTPUT@', '@INPUT@'],

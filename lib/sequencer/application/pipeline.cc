@@ -134,12 +134,18 @@ void Pipeline::Core::on_version(std::uint32_t version) {
     }
 }
 
+// GCC does not see that the destructor of a StageTurn takes its address back.
+#pragma GCC diagnostic push
+#ifndef __clang__
+#pragma GCC diagnostic ignored "-Wdangling-pointer"
+#endif
 void Pipeline::Core::on_skipped(const Sequenced& message, Turn& turn) {
     for (std::size_t rank = size(); rank-- > 0;) {
         StageTurn each(*this, turn, rank, message.from);
         each.stage().on_skipped(message, each);
     }
 }
+#pragma GCC diagnostic pop
 
 void Pipeline::Core::pass(const Stage& from, const Sequenced& message) {
     if (turn_ == nullptr || &turn_->stage() != &from) {

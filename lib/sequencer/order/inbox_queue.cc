@@ -32,7 +32,6 @@ void InboxQueue::add_event(std::span<const std::byte> head, std::span<const std:
     std::byte* const record = extend(record_length(length));
     base::store_le(record, record_length(length) - kRecordHeader, std::uint64_t{0});  // zeroes the padding
     base::store_le(record, 0, std::uint64_t{length});
-    // GCC 12's ranges::copy would copy one byte at a time.
     std::copy(rest.begin(), rest.end(), std::copy(head.begin(), head.end(), record + kRecordHeader));
 }
 

@@ -1,4 +1,4 @@
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 project(user CXX)
 find_package(fulmar CONFIG REQUIRED COMPONENTS client sequencer driver socket_driver)
 foreach(program client sequencer driver socket_driver)

@@ -51,9 +51,10 @@ bool is_echoed(const port::IpAddress& ip, std::size_t echo_length, bool may_frag
     }
     // All else is zero, so the checksum is the complement of the type's word. The kernel computes that of
     // IPv6.
-    std::vector<std::uint8_t> echo{ICMP_ECHO, 0, UINT8_MAX - ICMP_ECHO, UINT8_MAX};
-    echo.resize(echo_length);
-    echo[0] = is_v4 ? ICMP_ECHO : ICMP6_ECHO_REQUEST;
+    std::vector<std::uint8_t> echo(echo_length);
+    echo.at(0) = is_v4 ? ICMP_ECHO : ICMP6_ECHO_REQUEST;
+    echo.at(2) = UINT8_MAX - ICMP_ECHO;
+    echo.at(3) = UINT8_MAX;
     for (int i = 0; i < kEchoAttempts; ++i) {
         if (::send(raw.get(), echo.data(), echo.size(), 0) < 0) {
             break;

@@ -12,4 +12,4 @@ python_package += [python_library, shared_module('_native', python_sources, name
     # The tables of a type hold functions as void*, which only POSIX allows.
     c_args: ['-isystem', python_facts[1], '-Wno-pedantic', '-Wshadow', '-Wconversion'],
     link_args: python_library.full_path(), link_depends: python_library, build_rpath: '$ORIGIN',
-    gnu_symbol_visibility: 'hidden', override_options: ['c_std=c11'])]
+    gnu_symbol_visibility: 'hidden', override_options: ['c_std=c2x'])]

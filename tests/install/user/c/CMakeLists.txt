@@ -1,4 +1,4 @@
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 project(user C)
 find_package(fulmar CONFIG REQUIRED COMPONENTS c)
 add_executable(stream stream.c)

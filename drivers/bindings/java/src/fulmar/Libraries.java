@@ -71,7 +71,7 @@ final class Libraries {
                     + e.getMessage() + ": have it keep all classes and members of " + Libraries.class.getPackageName());
         } catch (UnsatisfiedLinkError e) {
             throw new UnsatisfiedLinkError("cannot load Fulmar's libraries (" + e.getMessage()
-                    + "): install libstdc++ and OpenSSL 3, or use a fulmar.jar that was built on this system");
+                    + "): install OpenSSL 3, or use a fulmar.jar that was built on this system");
         }
     }
 }
