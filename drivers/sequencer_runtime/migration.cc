@@ -35,7 +35,7 @@ bool Migration::fetch(const ReplayOptions& options) {
             if (bytes.empty()) {
                 break;
             }
-            unread.insert(unread.end(), bytes.begin(), bytes.end());
+            unread.append_range(bytes);
         }
         return unread.size() >= length;
     };

@@ -17,7 +17,7 @@ void MemberSnapshotScan::add(std::span<const std::byte> bytes) {
     while (!bytes.empty() && !error_) {
         const std::span<const std::byte> taken =
             bytes.first(std::min(bytes.size(), part_length_ - bytes_.size()));
-        bytes_.insert(bytes_.end(), taken.begin(), taken.end());
+        bytes_.append_range(taken);
         bytes = bytes.subspan(taken.size());
         if (bytes_.size() == part_length_) {
             take_part();

@@ -12,7 +12,7 @@ bool NewFile::append(std::span<const std::byte> bytes) {
     if (gathered_.size() >= kWriteLength) {
         return false;
     }
-    gathered_.insert(gathered_.end(), bytes.begin(), bytes.end());
+    gathered_.append_range(bytes);
     return true;
 }
 

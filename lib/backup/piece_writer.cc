@@ -30,7 +30,7 @@ Status PieceWriter::add(std::span<const std::byte> frames, Instant now) {
         filling_.reserve(options.piece_size + kBusyPiece);
     }
     sum_.add(frames.first(length));
-    filling_.insert(filling_.end(), frames.begin(), frames.begin() + static_cast<std::ptrdiff_t>(length));
+    filling_.append_range(frames.first(length));
     if (is_full()) {
         cut_by(now);
     } else {

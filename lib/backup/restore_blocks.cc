@@ -26,7 +26,7 @@ Status RestoreBlocks::add(std::span<const std::byte> frames) {
         if (is_padding || open_.size() + length > kBlockMax) {
             flush();
         }
-        open_.insert(open_.end(), frames.begin(), frames.begin() + static_cast<std::ptrdiff_t>(length));
+        open_.append_range(frames.first(length));
         end_ += static_cast<std::int64_t>(length);
         if (is_padding || end_ % shape_.term_length == 0) {
             flush();

@@ -10,7 +10,7 @@ using Code = port::StorageCompletion::Code;
 
 void SnapshotOutput::write(std::span<const std::byte> bytes) {
     if (!failure_) {
-        coming_.insert(coming_.end(), bytes.begin(), bytes.end());
+        coming_.append_range(bytes);
     }
 }
 

@@ -105,7 +105,7 @@ bool LogCopy::append(Bytes entry, std::int64_t end) {
         deferred_.clear();
         if (major_of(term_version_) != major_of(options_.app_version)) {
             deferred_ = head_;
-            deferred_.insert(deferred_.end(), rest.begin(), rest.end());
+            deferred_.append_range(rest);
             deferred_end_ = end;
             return true;
         }

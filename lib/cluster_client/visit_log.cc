@@ -117,7 +117,7 @@ bool LogDownload::take_next(Instant now) {
         chunk && chunk->get<"position">() == from && std::ssize(chunk->data<"bytes">()) <= asked.until - from;
     if (fits) {
         const std::span<const std::byte> bytes = chunk->data<"bytes">();
-        bytes_.insert(bytes_.end(), bytes.begin(), bytes.end());
+        bytes_.append_range(bytes);
     }
     if (!fits || !scan_frames()) {
         fail({VisitFault::kRefused,

@@ -19,7 +19,7 @@ import sys
 from new_lines import ROOT
 
 CACHE = pathlib.Path.home() / '.cache/fulmar/headers'
-CROSS = 'aarch64-linux-gnu-g++'
+CROSS = str(CACHE / 'aarch64/bin/aarch64-conda-linux-gnu-g++')
 PLATFORMS = ('el9', 'dpdk', 'aarch64')
 
 
@@ -55,7 +55,11 @@ def compiler_for(platform: str) -> list[str]:
         headers = from_debian('sid', 'amd64', 'libdpdk-dev')
         return ['g++', f'-isystem{headers}/dpdk', f'-isystem{headers}/x86_64-linux-gnu/dpdk']
     headers = from_debian('bookworm', 'arm64', 'libdpdk-dev', 'libssl-dev', 'libhwloc-dev')
-    return [CROSS, *(f'-isystem{headers}/{folder}' for folder in ('dpdk', 'aarch64-linux-gnu/dpdk', 'aarch64-linux-gnu'))]
+    if not os.path.exists(CROSS):
+        output_of('micromamba', 'create', '-y', '-p', CACHE / 'aarch64', '-c', 'conda-forge', 'gxx_impl_linux-aarch64>=15',
+                  'sysroot_linux-aarch64=2.34')
+    return [CROSS, *(f'-isystem{headers}/{folder}' for folder in ('dpdk', 'aarch64-linux-gnu/dpdk', 'aarch64-linux-gnu')),
+            '-idirafter/usr/include']
 
 
 def errors_of(compiler: list[str], entry: dict[str, str]) -> str:
@@ -72,8 +76,8 @@ def main() -> int:
     parser.add_argument('--only', nargs='+', choices=PLATFORMS, default=PLATFORMS)
     parser.add_argument('--files', default='', metavar='PATTERN', help='only the compilations whose file matches')
     options = parser.parse_args()
-    if not all(map(shutil.which, (CROSS, 'micromamba'))):
-        print("platforms: it needs micromamba, and Debian's g++-aarch64-linux-gnu")
+    if not shutil.which('micromamba'):
+        print('platforms: it needs micromamba')
         return 77
     entries = [each for each in json.loads((ROOT / 'build/compile_commands.json').read_text())
                if re.match(r'(lib|pmd_glue|drivers|apps/(?!examples)|perf/e2e).*\.(cc|cpp)\.o', each['output']) and

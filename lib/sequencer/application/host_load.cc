@@ -136,7 +136,7 @@ Status HostLoad::on(const sbe::Decoder<SnapshotOutput>& output, std::span<const 
     if (length > kMessageLengthMax || output_.size() + payload.size() > length) {
         return refuse("its message is longer than its declared length");
     }
-    output_.insert(output_.end(), payload.begin(), payload.end());
+    output_.append_range(payload);
     if (output_.size() == length) {
         if (!FULMAR_PLANTED(kPendingDropped) || version_ == replica_->version()) {
             const std::uint64_t number =

@@ -75,7 +75,7 @@ HostSnapshot::HostSnapshot(ApplicationHost& host, Replica& replica, const Origin
 
 Result<bool> HostSnapshot::step(std::vector<std::byte>& file) {
     return step([&file](std::span<const std::byte> bytes) -> Status {
-        file.insert(file.end(), bytes.begin(), bytes.end());
+        file.append_range(bytes);
         return Done{};
     });
 }
@@ -130,7 +130,7 @@ Result<bool> HostSnapshot::advance() {
                 write<SnapshotEnd>([this](auto& to) { to.template set<"records">(records_); });
                 std::array<std::byte, snapshot_format::kEndLength> end{};
                 base::store_le(end.data(), sizeof(std::uint32_t), digest_);
-                buffer_.insert(buffer_.end(), end.begin(), end.end());
+                buffer_.append_range(end);
                 flush();
                 described_.length = checksum_.length();
                 described_.checksum = checksum_.value();
@@ -359,8 +359,8 @@ void HostSnapshot::write(Fill&& fill, std::span<const std::byte> payload) {
         encoded->size() + payload.size() <= snapshot_format::kRecordMax, "HostLoad accepts this length");
     base::store_le(buffer.data(), 0, static_cast<std::uint32_t>(encoded->size() + payload.size()));
     const std::size_t begin = buffer_.size();
-    buffer_.insert(buffer_.end(), buffer.begin(), encoded->data() + encoded->size());
-    buffer_.insert(buffer_.end(), payload.begin(), payload.end());
+    buffer_.append_range(std::span(buffer.data(), encoded->data() + encoded->size()));
+    buffer_.append_range(payload);
     digest_ = base::digest(std::span(buffer_).subspan(begin + sizeof(std::uint32_t)), digest_);
     ++records_;
     if (buffer_.size() >= kStepBytes) {

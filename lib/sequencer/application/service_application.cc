@@ -111,7 +111,7 @@ bool ServiceApplication::take_snapshot(SnapshotWriter& writer, std::size_t bytes
 
 void ServiceApplication::write_own(SnapshotWriter& writer) const {
     std::vector<std::int64_t> ids(sessions_.begin(), sessions_.end());
-    ids.insert(ids.end(), timers_.begin(), timers_.end());
+    ids.append_range(timers_);
     std::size_t sessions = sessions_.size();
     std::span<const std::int64_t> left(ids);
     do {
@@ -121,7 +121,7 @@ void ServiceApplication::write_own(SnapshotWriter& writer) const {
         sessions -= own;
         std::vector<std::int64_t> record{
             static_cast<std::int64_t>((left.size() + kIdsMax - 1) / kIdsMax), static_cast<std::int64_t>(own)};
-        record.insert(record.end(), part.begin(), part.end());
+        record.append_range(part);
         writer.write(std::as_bytes(std::span(record)));
     } while (!left.empty());
     FULMAR_ASSERT(sessions == 0, "every session is in a record");

@@ -32,7 +32,7 @@ Status SnapshotFrames::take(std::span<const std::byte> bytes, const Handler& han
             continue;
         }
         const auto more = bytes.first(std::min(bytes.size(), wanted_ - partial_.size()));
-        partial_.insert(partial_.end(), more.begin(), more.end());
+        partial_.append_range(more);
         bytes = bytes.subspan(more.size());
         if (partial_.size() == wanted_) {
             FULMAR_TRY_VOID(take_part(partial_, handler));

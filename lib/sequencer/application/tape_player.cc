@@ -37,7 +37,7 @@ TapePlayer::TapePlayer(std::string_view group, std::uint32_t version, Applicatio
 }
 
 void TapePlayer::take(std::span<const std::byte> bytes) {
-    unread_.insert(unread_.end(), bytes.begin(), bytes.end());
+    unread_.append_range(bytes);
     std::span<const std::byte> rest = unread_;
     while (wants_more() && rest.size() >= tape::kFrameHeader) {
         const auto kind = static_cast<tape::FrameKind>(base::load_le<std::uint32_t>(rest.data(), 0));

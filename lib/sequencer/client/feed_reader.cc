@@ -278,7 +278,7 @@ int FeedReader::read(Image& image, bool may_change, const Handler& handler, int 
         std::span<const std::byte> message = payload;
         if (may_change || !is_begin || !is_end) {
             // The frame must not replace the collected fragments until it is known to be intact.
-            message_.insert(message_.end(), payload.begin(), payload.end());
+            message_.append_range(payload);
             message = std::span(message_).subspan(is_begin ? gathered : 0);
         }
         is_overwritten_ = may_change && !live_->is_intact(begin);
