@@ -63,7 +63,8 @@ class Installed(SystemTest):
                         *self.flags('fulmar-sequencer')])
 
     def libraries_of(self, file):
-        return {line.split('.so')[0].strip() for line in self.output_of(['ldd', file]).splitlines() if '=>' in line}
+        loaded = {line.split('.so')[0].strip() for line in self.output_of(['ldd', file]).splitlines() if '=>' in line}
+        return loaded - {'libdl'}  # It is an empty part of glibc, which some builds of libstdc++ still load.
 
     def test_the_driver_on_sockets_needs_no_dpdk(self):
         program = os.path.join(self.scratch, 'socket_driver')

@@ -35,8 +35,8 @@ void await_ends(OverloadStage& stage, const Callers& callers, Duration bound) {
     stage.at_most("failures", callers.tally.refused + callers.tally.timed_out, 0);
 }
 
-Callers& open_quiet(OverloadStage& stage, const std::string& application = {}) {
-    Callers& quiet = stage.open({.name = "quiet", .application = application}, kQuietMachine);
+Callers& open_quiet(OverloadStage& stage, std::string_view application = {}) {
+    Callers& quiet = stage.open({.name = "quiet", .application = std::string(application)}, kQuietMachine);
     quiet.offer(milliseconds(200));
     return quiet;
 }

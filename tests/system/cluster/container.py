@@ -104,6 +104,11 @@ class State(ContainerTest):
         cluster.start_pairs(**settings)
         cluster.await_whole()
 
+    def replace(self, cluster, member, **settings):
+        shutil.rmtree(member.dir)
+        cluster.start_pairs(member, **settings)
+        await_that(lambda: cluster.fulmar(cluster.leader(), 'cluster', 'replace', member.id).returncode == 0, 'its new disk')
+
     def versions(self, cluster, count):
         file = cluster.folder(cluster.members[0]) / 'versions'
         return await_that(lambda: file.exists() and len(seen := file.read_text().split()) == count and seen, 'the terms')
@@ -155,12 +160,8 @@ class State(ContainerTest):
         cluster.snapshot()
         requests = cluster.settle()['requests']
         self.restarted(cluster, **{'container.empty-snapshots': False})
-        leader = cluster.leader()
-        new = cluster.members[leader.id - 1]
-        cluster.kill_pairs(new)
-        shutil.rmtree(new.dir)
-        cluster.order(leader, 'replace', new)
-        cluster.start_pairs(new, **{'container.empty-snapshots': False})
+        cluster.kill_pairs(new := cluster.members[cluster.leader().id - 1])
+        self.replace(cluster, new, **{'container.empty-snapshots': False})
         cluster.await_answers(200)
         self.assertGreater(cluster.settle()['requests'], requests)
         self.assertNotIn('is not used', new.process.stderr)
@@ -226,9 +227,9 @@ class State(ContainerTest):
         end = cluster.leader().status()['log_end']
         await_that(lambda: cluster.await_answers() or all(each.status()['log_begin'] > end for each in others), 'a purge', 90)
         if is_new:
-            shutil.rmtree(whole.dir)
-            cluster.order(cluster.leader(), 'replace', whole)
-        cluster.start_pairs(whole, **{'container.empty-snapshots': setting})
+            self.replace(cluster, whole, **{'container.empty-snapshots': setting})
+        else:
+            cluster.start_pairs(whole, **{'container.empty-snapshots': setting})
         return cluster, whole
 
     def test_a_member_that_keeps_its_log_installs_no_empty_snapshot(self):
