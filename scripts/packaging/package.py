@@ -185,7 +185,9 @@ def shared_libraries(programs: list[pathlib.Path]) -> str:
     with tempfile.TemporaryDirectory() as folder:
         (pathlib.Path(folder) / 'debian').mkdir()
         (pathlib.Path(folder) / 'debian/control').write_text('Source: fulmar\n\nPackage: fulmar\nArchitecture: any\n')
-        return output_of('dpkg-shlibdeps', '-O', *programs, cwd=folder).strip().partition('=')[2]
+        # Debian's libgcc is enough, and the compiler's own is of no package.
+        debians = '/lib/' + output_of('dpkg-architecture', '--query', 'DEB_HOST_MULTIARCH').strip()
+        return output_of('dpkg-shlibdeps', '-O', f'-l{debians}', *programs, cwd=folder).strip().partition('=')[2]
 
 
 def write_package(build: pathlib.Path, out: pathlib.Path, name: str, needs: str, to: pathlib.Path, number: str) -> pathlib.Path:
