@@ -25,6 +25,9 @@ add_project_arguments(
     language: 'cpp')
 # Unity files include their sources by absolute paths. Without those, the objects of two clones are equal, and share a cache.
 add_project_arguments('-ffile-prefix-map=' + meson.global_build_root() + '/=', language: 'cpp')
+# Not every compiler asks for one. Replicas tell builds apart by it, and debuggers find their symbols.
+build_id = '-Wl,--build-id'
+add_project_link_arguments(build_id, language: ['c', 'cpp'])
 if get_option('march') != ''
     add_project_arguments('-march=' + get_option('march'), language: 'cpp')
 endif

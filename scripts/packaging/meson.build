@@ -20,12 +20,12 @@ if cli11_dep.found()
         link_whole: [sequencer_runtime_lib, flags_lib, output_lib, secret_file_lib, cluster_file_lib, toml_keys_lib, sequencer_client_lib, sequencer_bench_lib,
             sequencer_application_lib, sequencer_order_lib],
         build_by_default: not is_part, install: not is_part)
-    meson.override_dependency('fulmar-sequencer', declare_dependency(link_with: fulmar_sequencer_lib, dependencies: fulmar_part))
+    meson.override_dependency('fulmar-sequencer', declare_dependency(link_with: fulmar_sequencer_lib, link_args: build_id, dependencies: fulmar_part))
     pkgconfig.generate(
         name: 'fulmar-sequencer',
         description: 'Gateways and applications on the order of a Fulmar sequencer',
         requires: 'fulmar = ' + meson.project_version(),
-        libraries: ['-L${libdir}', '-lfulmar_sequencer'])
+        libraries: ['-L${libdir}', build_id, '-lfulmar_sequencer'])
 endif
 
 # As OpenSSL names them to the linker. No public header includes one of its own.

@@ -86,6 +86,7 @@ class Installed(SystemTest):
         self.output_of(['gcc', '-std=c99', '-pedantic', '-Wall', '-Wextra', '-Werror', f'{USER}/c/stream.c', '-o', program,
                         *self.flags('fulmar-c')])
         self.assertEqual(self.output_of([program]), 'hello\n')
+        self.assertIn('Build ID', self.output_of(['readelf', '--notes', program]))
 
     @unittest.skipUnless(shutil.which('cmake'), 'cmake is missing; run scripts/setup --checks')
     def test_c_by_cmake(self):

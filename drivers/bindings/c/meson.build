@@ -19,7 +19,7 @@ fulmar_c_lib = shared_library('fulmar_c',
     link_args: fulmar_c_link_args,
     link_depends: 'exports.map',
     build_by_default: not is_part, install: not is_part, install_tag: 'devel')
-fulmar_c_dep = declare_dependency(link_with: fulmar_c_lib, include_directories: fulmar_c_inc)
+fulmar_c_dep = declare_dependency(link_with: fulmar_c_lib, link_args: build_id, include_directories: fulmar_c_inc)
 meson.override_dependency('fulmar-c', fulmar_c_dep)
 if not is_part
     install_headers('fulmar/c.h', subdir: 'fulmar')
@@ -28,7 +28,7 @@ import('pkgconfig').generate(
     name: 'fulmar-c',
     description: 'Gateways, applications and streams of Fulmar, for C',
     # The loader's cache may not know the folder, or the new library in it.
-    libraries: ['-L${libdir}', '-Wl,-rpath,${libdir}', '-lfulmar_c'])
+    libraries: ['-L${libdir}', '-Wl,-rpath,${libdir}', build_id, '-lfulmar_c'])
 
 # Whoever passes the library on owes these notices, of the code that is linked into it.
 fulmar_c_terms = files('../../../LICENSE')
