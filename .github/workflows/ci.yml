@@ -27,17 +27,20 @@ jobs:
     steps:
       - run: apt-get update -qq && apt-get install -y -qq --no-install-recommends git ca-certificates zstd bzip2
       - uses: mamba-org/setup-micromamba@v2
-        with: {environment-name: tools, create-args: -c conda-forge gxx_impl_linux-64=16 cmake=4.4, init-shell: none}
-      - name: Make them the defaults, with Debian's headers and libraries
+        with: {micromamba-binary-path: /usr/local/bin/micromamba, init-shell: none}
+      - name: Make GCC 16 and CMake 4.4 the defaults, with Debian's headers and libraries
         run: |
-          tools=$MAMBA_ROOT_PREFIX/envs/tools
+          micromamba create -y -p /opt/gcc -c conda-forge gxx_impl_linux-64=16
+          micromamba create -y -p /opt/cmake -c conda-forge cmake=4.4
           for name in cc gcc c++ g++; do
-            printf '#!/bin/sh\nexec %s --sysroot=/ "$@"\n' "$tools/bin/x86_64-conda-linux-gnu-$name" >/usr/local/bin/$name
+            printf '#!/bin/sh\nexec /opt/gcc/bin/x86_64-conda-linux-gnu-%s --sysroot=/ "$@"\n' $name >/usr/local/bin/$name
             chmod 755 /usr/local/bin/$name
           done
-          ln -s "$tools/bin/cmake" /usr/local/bin
-          cp -L "$tools/lib/libstdc++.so.6" /usr/local/lib
-          echo /usr/local/lib >/etc/ld.so.conf.d/00-gcc.conf && ldconfig
+          ln -s /opt/cmake/bin/cmake /usr/local/bin
+          # Programs get no run path into /opt/gcc, and the linker searches Debian's folders.
+          specs=$(gcc -print-file-name=specs)
+          { gcc -dumpspecs; printf '*multilib:\n.:../lib:x86_64-linux-gnu ;\n\n'; } >/tmp/specs && mv /tmp/specs "$specs"
+          echo /opt/gcc/lib >/etc/ld.so.conf.d/00-gcc.conf && ldconfig
       - uses: actions/checkout@v4
         with:
           fetch-depth: 0

@@ -198,7 +198,9 @@ void SnapshotKeeper::use_fetched(const SnapshotHead& head, bool is_ordered) {
             (skips_log()
                     ? "give this member room for the whole log"
                     : "upgrade all members, give them the same container.empty-snapshots, and let one with the whole log lead") +
-            "; if none has that log, set that key to auto here");
+            (emptiness_ == Emptiness::kNever
+                    ? "; if none has that log, set container.empty-snapshots to auto here"
+                    : ""));
     } else if (head.position <= node_.commit()) {
         if (head.position > copy_.snapshots_until()) {
             fetch_.take();

@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # Gives a Debian in a folder this machine's GCC and CMake, because Debian's own are too old. Run it in a mount namespace.
 # usage: lend_tools.sh ROOT
+# exit status: 0 done, 77 they cannot be lent
 set -euo pipefail
 root=$1
 
@@ -8,7 +9,7 @@ root=$1
 lend() {
     if [ "$1" = /usr ] || [ "$1" = /usr/local ]; then
         echo "lend_tools.sh: GCC or CMake is installed in $1, which the other system needs for itself: install it in a folder of its own" >&2
-        exit 1
+        exit 77
     fi
     mkdir -p "$root$1"
     mountpoint -q "$root$1" || mount --bind -o ro "$1" "$root$1"

@@ -77,7 +77,10 @@ def marks_of(changed: Changes) -> dict[str, pathlib.Path]:
 def read(build: pathlib.Path, unit: str, changed: Changes) -> tuple[str, set[str]]:
     """Returns the findings in one compilation, and the files that have none."""
     lines = json.dumps([{'name': name, 'lines': ranges} for name, ranges in changed.items()])
+    # clang would take the libstdc++ of Debian's GCC.
+    gcc = pathlib.Path(subprocess.check_output(['g++', '-print-libgcc-file-name'], text=True).strip()).resolve().parent
     result = subprocess.run([TIDY, '-p', str(build), '--quiet', '--header-filter=.*', f'--line-filter={lines}',
+                             f'--extra-arg=--gcc-install-dir={gcc}',
                              *([TEST_CHECKS] if unit.startswith('tests/') else []), str(build / unit)],
                             capture_output=True, text=True, check=False)
     if result.returncode == 0:

@@ -44,6 +44,9 @@ SECTIONS = {'fulmar': 'net', 'libfulmar-c1': 'libs', 'python3-fulmar': 'python',
             'fulmar-dbgsym': 'debug'}
 WITH_C_LIBRARY = ('libfulmar-c1', 'python3-fulmar', 'libfulmar-java')
 C_LICENSES = 'drivers/bindings/c/LICENSES'
+# It has GCC's libstdc++, for Fulmar's programs and for those that link its C++ libraries. Debian's is too old.
+RUNTIME = 'usr/lib/fulmar'
+CMAKE_RUN_PATH = f'\nset_target_properties(fulmar::client PROPERTIES INTERFACE_LINK_OPTIONS "LINKER:-rpath,/{RUNTIME}")\n'
 # DPDK loads these when it starts, so that no program is linked to them.
 DRIVERS_OF_DPDK = 'librte-meta-bus, librte-meta-mempool, librte-meta-net'
 
@@ -83,7 +86,10 @@ def stage(build: pathlib.Path, out: pathlib.Path) -> None:
             continue
         if file.suffix == '.pc':
             text = re.sub('^prefix=.*', 'prefix=/usr', file.read_text())
-            file.write_text(text.replace('-Wl,-rpath,${libdir} ', ''))
+            text = text.replace('-Wl,-rpath,${libdir} ', '')
+            file.write_text(text.replace(' -lfulmar ', f' -Wl,-rpath,/{RUNTIME} -lfulmar '))
+        if file.name == 'fulmar-config.cmake':
+            file.write_text(file.read_text() + CMAKE_RUN_PATH)
         move(file, installed, out / package_of(file))
     move(installed / 'share/fulmar/scripts', installed, out / 'fulmar')
     move(installed / 'share/fulmar/rust', installed, out / 'libfulmar-dev')
@@ -172,10 +178,9 @@ def add_services(out: pathlib.Path) -> None:
 
 
 def add_cxx_runtime(package: pathlib.Path, programs: list[pathlib.Path]) -> None:
-    """Debian's is too old for these programs. No others load this one."""
     runtime = next(path for path in libraries_of(programs) if path.name.startswith('libstdc++.'))
-    (package / 'usr/lib/fulmar').mkdir()
-    output_of('strip', '--strip-unneeded', '-o', package / 'usr/lib/fulmar' / runtime.name, runtime)
+    (package / RUNTIME).mkdir()
+    output_of('strip', '--strip-unneeded', '-o', package / RUNTIME / runtime.name, runtime)
     for program in programs:
         output_of('patchelf', '--set-rpath', '$ORIGIN/../lib/fulmar', program)
 

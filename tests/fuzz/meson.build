@@ -1,7 +1,7 @@
 # One line a target: <name>_fuzz.cc holds FUZZ_TARGET(<name>), corpus/<name>/ its kept inputs, and the value is
 # what it links. One program replays each corpus, which is a test. With clang and -Dfuzz=true each target
 # is also a libFuzzer program:
-#   CXX=clang++-22 meson setup build-fuzz -Dfuzz=true
+#   scripts/build fuzz
 #   build-fuzz/tests/fuzz/frame_fuzz -max_total_time=60 tests/fuzz/corpus/frame
 fuzz_targets = {
     'aeron_state': [cluster_bridge_dep],
@@ -39,7 +39,7 @@ fuzz_targets = {
 }
 
 if get_option('fuzz') and cxx.get_id() != 'clang'
-    error('-Dfuzz=true needs clang: libFuzzer comes with it. Set CXX=clang++-22 for this build directory.')
+    error('-Dfuzz=true needs clang: libFuzzer comes with it. Run scripts/build fuzz.')
 endif
 
 replay_sources = ['replay_main.cc']

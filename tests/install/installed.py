@@ -46,7 +46,7 @@ class Installed(SystemTest):
         self.driver()
         self.assertEqual(self.output_of([program], env={'FULMAR_DIR': self.dir}), 'hello\n')
 
-    @unittest.skipUnless(shutil.which('cmake'), 'cmake is missing; run scripts/setup --checks')
+    @unittest.skipUnless(shutil.which('cmake'), 'cmake is missing; install CMake 4.4')
     def test_cmake(self):
         build = os.path.join(self.scratch, 'build')
         self.output_of(['cmake', '-S', USER, '-B', build, f'-DCMAKE_PREFIX_PATH={self.prefix}'])
@@ -88,7 +88,7 @@ class Installed(SystemTest):
         self.assertEqual(self.output_of([program]), 'hello\n')
         self.assertIn('Build ID', self.output_of(['readelf', '--notes', program]))
 
-    @unittest.skipUnless(shutil.which('cmake'), 'cmake is missing; run scripts/setup --checks')
+    @unittest.skipUnless(shutil.which('cmake'), 'cmake is missing; install CMake 4.4')
     def test_c_by_cmake(self):
         build = os.path.join(self.scratch, 'build')
         self.output_of(['cmake', '-S', f'{USER}/c', '-B', build, f'-DCMAKE_PREFIX_PATH={self.prefix}'])
@@ -116,7 +116,7 @@ class Installed(SystemTest):
                              [True, True, True, False])
             self.assertTrue(has(f'{package} > 0.4.0'), 'pip, Maven and apt would keep the last release')
 
-    @unittest.skipUnless(shutil.which('cmake'), 'cmake is missing; run scripts/setup --checks')
+    @unittest.skipUnless(shutil.which('cmake'), 'cmake is missing; install CMake 4.4')
     def test_cmake_takes_earlier_versions_and_no_later_one(self):
         found = {'0.1': 1, '0.1.0 EXACT': 1, '0.1 EXACT': 1, '0.1...<0.2': 1, '0.2': 1, '0.2.0': 1, '0.2.0 EXACT': 1,
                  '0.2...<0.3': 1, '0.3.0 EXACT': 1, '0.4.0 EXACT': 1, '0.1.1 EXACT': 0, '99': 0}

@@ -128,6 +128,7 @@ def try_parts(debian, older, step):
 
 def try_sites(debian, options, step):
     debian.install(package(debian, 'fulmar'))
+    lend_tools(debian.root)
     if options.bank:
         os.mkdir(f'{debian.root}/root/bank')
         for program in ('bank', 'teller'):
@@ -135,7 +136,6 @@ def try_sites(debian, options, step):
     else:
         debian.apt('update')
         debian.install('g++', 'make', 'pkg-config', package(debian, 'libfulmar-dev'), package(debian, 'libfulmar-c1'))
-        lend_tools(debian.root)
         step('programs of a site', lambda: debian.do('cd /root; fulmar new bank; make -C bank CXXFLAGS='))
     with hosts_disk(debian) as disk:
         if options.only in (None, 'site'):

@@ -48,7 +48,8 @@ class Rehearsal final : private Application {
         return replica_.cause() <= to_;
     }
 
-    void on_message(const Sequenced& message, Turn& turn) override {
+    // perf/instructions/crossing.py counts what happens in this function.
+    [[gnu::noinline]] void on_message(const Sequenced& message, Turn& turn) override {
         if (admit()) {
             comparison_.on_input(message);
             build_.on_message(message, turn);

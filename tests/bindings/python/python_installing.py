@@ -112,7 +112,7 @@ class Wheel(InstallTest):
     def test_the_backend_names_missing_tools_in_one_line(self):
         folder = ROOT / 'drivers/bindings/python/wheel_build'
         built = run([sys.executable, '-c', 'import backend; backend.build_wheel(".")'], env={'PYTHONPATH': folder, 'PATH': ''})
-        self.assert_refused(built, 1, 'install g++ meson ninja-build')
+        self.assert_refused(built, 1, 'install g++-16 meson ninja-build')
 
 
 class Git(InstallTest):

@@ -23,7 +23,7 @@ class UnsupportedOperation(Exception):
 
 
 def missing_packages() -> list[str]:
-    programs = {shlex.split(os.environ.get('CXX') or 'c++')[0]: 'g++', 'meson': 'meson', 'ninja': 'ninja-build',
+    programs = {shlex.split(os.environ.get('CXX') or 'c++')[0]: 'g++-16', 'meson': 'meson', 'ninja': 'ninja-build',
                 'pkg-config': 'pkg-config', 'strip': 'binutils'}
     missing = [package for program, package in programs.items() if not shutil.which(program)]
     missing += [package for library, package in LIBRARIES.items()
