@@ -67,8 +67,7 @@ class Bridge final : public cluster::ExternalService {
         health.is_snapshot_empty = empty_.is_risky();
         health.has_started_empty = empty_.has_started_empty();
         health.layer_state =
-            cluster::kJudgesEmptySnapshots | (container_.errors() > 0 ? cluster::kContainerHasThrown : 0) |
-            (empty_.is_needed() ? cluster::kNeedsEmptySnapshots : 0) |
+            empty_.signs() | (container_.errors() > 0 ? cluster::kContainerHasThrown : 0) |
             (options_.relays_logins && logins_.is_absent() ? cluster::kAuthenticatorIsAbsent : 0);
     }
     [[nodiscard]] cluster::SnapshotUse snapshot_use() const override;

@@ -46,6 +46,9 @@ class EmptySnapshots {
         is_log_whole_ = log_begin == 0;
     }
     void on_peers(std::span<const cluster::PeerHealth> peers) {
+        has_peer_with_state_ = std::ranges::any_of(peers, [](const cluster::PeerHealth& peer) {
+            return peer.answers && peer.has_container && (peer.layer_state & cluster::kHasKeptState) != 0;
+        });
         std::erase_if(needy_, [peers](const auto& each) {
             return std::ranges::find(peers, each.first, &cluster::PeerHealth::id) == peers.end();
         });
@@ -93,6 +96,12 @@ class EmptySnapshots {
     /// A start from the newest snapshot would lose state, for all that the member knows.
     [[nodiscard]] bool is_risky() const { return is_newest_empty_ && !setting_.value_or(false); }
     [[nodiscard]] bool has_started_empty() const { return has_started_empty_; }
+    /// Returns its bits of PeerHealth::layer_state.
+    [[nodiscard]] std::uint8_t signs() const {
+        return cluster::kJudgesEmptySnapshots | (is_needed() ? cluster::kNeedsEmptySnapshots : 0) |
+               (setting_ == false && !has_started_empty_ ? cluster::kHasKeptState : 0) |
+               (has_started_empty_ && has_peer_with_state_ ? cluster::kHasLostState : 0);
+    }
 
   private:
     /// Why another member needs them to count.
@@ -135,6 +144,7 @@ class EmptySnapshots {
     bool is_newest_empty_ = false;  // the last one that was loaded or has counted
     bool has_accepted_ = false;
     bool has_started_empty_ = false;
+    bool has_peer_with_state_ = false;
     bool is_log_too_long_ = false;
     bool is_log_whole_ = true;
     std::array<std::int64_t, 6> rooms_{};

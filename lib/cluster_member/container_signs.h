@@ -12,6 +12,10 @@ namespace fulmar::cluster {
 inline constexpr std::uint8_t kContainerHasThrown = 1;
 inline constexpr std::uint8_t kAuthenticatorIsAbsent = 2;
 inline constexpr std::uint8_t kNeedsEmptySnapshots = 4;
+/// Its service is declared to have state, and has not started from an empty snapshot.
+inline constexpr std::uint8_t kHasKeptState = 8;
+inline constexpr std::uint8_t kHasLostState =
+    16;  ///< It has started so, and another member has kHasKeptState.
 inline constexpr std::uint8_t kJudgesEmptySnapshots = 128;  ///< Only members up to 0.4.0 lack it.
 
 /// Whether a snapshot to which the service has written nothing may replace the log.

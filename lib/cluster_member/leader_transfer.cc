@@ -9,8 +9,8 @@
 namespace fulmar::cluster {
 namespace {
 
-bool lacks_authenticator(const MemberOptions& options, std::uint8_t layer_state) {
-    return options.make_external && (layer_state & kAuthenticatorIsAbsent) != 0;
+bool has_unfit_container(const MemberOptions& options, std::uint8_t layer_state) {
+    return options.make_external && (layer_state & (kAuthenticatorIsAbsent | kHasLostState)) != 0;
 }
 
 }  // namespace
@@ -36,7 +36,7 @@ void LeaderTransfer::if_apart() {
 bool LeaderTransfer::can_serve(raft::MemberId member) const {
     const PeerHealth peer = health_.peer(member);
     return peer.standing == Standing::kVoter && !peer.has(kSignLacksIngress) &&
-           !lacks_authenticator(options_, peer.layer_state);
+           !has_unfit_container(options_, peer.layer_state);
 }
 
 raft::MemberId LeaderTransfer::best_other(const MemberRecords& member_records) const {
@@ -59,7 +59,7 @@ void LeaderTransfer::if_cut_off(const MemberRecords& member_records, Instant now
     // When one switch fails or returns for all, the members learn of it up to a second apart.
     constexpr Duration kLinksSettle = milliseconds(1500);
     const bool cannot_serve = health_.lacks_ingress || health_.container != ContainerState::kFine ||
-                              lacks_authenticator(options_, health_.layer_state);
+                              has_unfit_container(options_, health_.layer_state);
     const auto is_better = [&](raft::MemberId other) {
         return can_serve(other) && (cannot_serve || health_.peer(other).has(kSignSought));
     };

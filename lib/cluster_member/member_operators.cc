@@ -241,6 +241,11 @@ Status Member::on_verb(OperatorVerb verb, std::int32_t member) {
                     ErrorCode::kGeneric, "clients cannot reach member " + std::to_string(member) +
                                              ": first repair the interface of its [ingress] address");
             }
+            if (options_.make_external && (health().peer(member).layer_state & kHasLostState) != 0) {
+                return fulmar::fail(ErrorCode::kGeneric,
+                    "member " + std::to_string(member) +
+                        " has started from an empty snapshot and cannot lead: follow the advice of `fulmar status`");
+            }
             if (is_peer(health(), member, Standing::kPermanentLearner)) {
                 return fulmar::fail(ErrorCode::kGeneric,
                     "member " + std::to_string(member) +

@@ -166,6 +166,23 @@ class State(ContainerTest):
         self.assertGreater(cluster.settle()['requests'], requests)
         self.assertNotIn('is not used', new.process.stderr)
 
+    def test_a_member_that_has_started_empty_leaves_the_lead_to_those_with_state(self):
+        cluster = self.cluster()
+        for member in cluster.members:
+            (cluster.folder(member) / 'write-nothing').touch()
+        cluster.start_pairs()
+        cluster.await_answers()
+        cluster.await_whole()
+        cluster.snapshot()
+        cluster.settle()
+        cluster.kill_pairs()
+        empty, late, kept = cluster.members
+        cluster.start_pairs(empty, late)
+        cluster.leader()
+        cluster.start_pairs(kept, **{'container.empty-snapshots': False})
+        await_that(lambda: cluster.leader() is kept, 'the lead of the member with state', 30)
+        self.assert_refused(cluster.fulmar(kept, 'cluster', 'transfer', empty.id), 1, 'has started from an empty snapshot')
+
     def test_a_new_member_that_keeps_its_log_installs_no_empty_snapshot(self):
         cluster, new = self.behind_empty_snapshots(False, is_new=True)
         self.await_error(new, 'is not used: the service wrote nothing')

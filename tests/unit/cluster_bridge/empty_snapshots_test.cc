@@ -64,6 +64,19 @@ TEST_CASE("empty snapshots: a shortage that has cost no log leaves no trace") {
     CHECK_FALSE(takes_automatic(rule));
 }
 
+TEST_CASE("empty snapshots: an empty start is a loss only beside a member that has kept its state") {
+    EmptySnapshots kept(false);
+    EmptySnapshots empty(std::nullopt);
+    empty.on_loaded(true);
+    empty.on_peers(std::array{peer(1, EmptySnapshots(std::nullopt).signs())});
+    CHECK((empty.signs() & cluster::kHasLostState) == 0);
+    empty.on_peers(std::array{peer(1, kept.signs())});
+    CHECK((empty.signs() & cluster::kHasLostState) != 0);
+    kept.on_loaded(true);
+    empty.on_peers(std::array{peer(1, kept.signs())});
+    CHECK((empty.signs() & cluster::kHasLostState) == 0);
+}
+
 TEST_CASE("empty snapshots: a shortage counts when it has lasted") {
     EmptySnapshots rule(std::nullopt);
     rule.note_room(kRoom);
