@@ -26,6 +26,13 @@ STAMP = '''#if defined(__cplusplus) && __cplusplus < 202002L
 #error "Fulmar's headers need C++20: set 'cpp_std=c++20' in the default_options of your project()"
 #endif
 '''
+# Whatever needs the static libraries includes this header. Their linker's errors would name no cause.
+CHECKED = 'fulmar/error.h'
+COMPILER_CHECK = '''
+#if defined(_GLIBCXX_RELEASE) && _GLIBCXX_RELEASE < 16
+#error "Fulmar's C++ libraries need the libstdc++ of GCC 16, and this one is older: build with GCC 16, or use the C library"
+#endif
+'''
 
 
 def place(header: str) -> str:
@@ -42,7 +49,8 @@ def installed_text(header: str, lib: pathlib.Path) -> str:
         if match[2].split('/')[0] not in [PUBLIC, *INNER] and match[2] not in FOR_EXAMPLES:
             sys.exit(f'{header}: includes {match[2]}, which is not installed; see INNER in {__file__}')
         return f'{match[1]}"{os.path.relpath(place(match[2]), os.path.dirname(place(header)))}"'
-    return INCLUDE.sub(near, source_of(header, lib).read_text(encoding='utf-8'))
+    text = INCLUDE.sub(near, source_of(header, lib).read_text(encoding='utf-8'))
+    return text + COMPILER_CHECK if header == CHECKED else text
 
 
 def write(path: pathlib.Path, text: str) -> None:

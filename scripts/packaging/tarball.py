@@ -32,7 +32,7 @@ of drivers was also blanked. No machine code was changed. scripts/packaging/tarb
 folder has its copyright and terms, and common-licenses/ has the full licences. The last column says LGPL if that file names the
 LGPL. Fulmar's programs load the libraries dynamically, so you may replace each by your own build.
 
-libstdc++ is GCC's, without its debug symbols. Its terms and the place of its source are at the end of the file fulmar.
+libstdc++ and libatomic are GCC's, the first without its debug symbols. The end of the file fulmar names their terms and source.
 
 """
 

@@ -139,6 +139,12 @@ class Installed(SystemTest):
         self.assertIn('all replicas computed the same\n', printed)
         self.assertTrue(printed.endswith('alice has 100\nalice has 70\n'), printed)
 
+    def test_an_older_compiler_is_told_which_one_it_takes(self):
+        if not (older := shutil.which('g++-12')):
+            self.skipTest('g++-12 is missing')
+        refused = run([older, '-fsyntax-only', '-I', USER, f'{USER}/client.cc', *self.flags('fulmar')], 120)
+        self.assertIn('build with GCC 16', refused.stderr)
+
     def test_headers(self):
         """All public ones, and every path that a release had."""
         source = os.path.join(self.scratch, 'all.cc')
