@@ -54,7 +54,7 @@ class Bridge final : public cluster::ExternalService {
         return {1 + static_cast<int>(member_.options.time_unit), term_record_};
     }
     [[nodiscard]] bool is_behind() const override {
-        return has_refused_ || owed_.has_backlog() || container_.is_silent();
+        return has_refused_ || owed_.has_backlog() || container_.is_silent() || empty_.has_lost_state();
     }
     void describe(cluster::MemberHealth& health) const override {
         health.container = container_.state();

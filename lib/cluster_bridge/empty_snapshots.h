@@ -47,7 +47,8 @@ class EmptySnapshots {
     }
     void on_peers(std::span<const cluster::PeerHealth> peers) {
         has_peer_with_state_ = std::ranges::any_of(peers, [](const cluster::PeerHealth& peer) {
-            return peer.answers && peer.has_container && (peer.layer_state & cluster::kHasKeptState) != 0;
+            return peer.standing == cluster::Standing::kVoter && peer.answers && peer.has_container &&
+                   (peer.layer_state & cluster::kHasKeptState) != 0;
         });
         std::erase_if(needy_, [peers](const auto& each) {
             return std::ranges::find(peers, each.first, &cluster::PeerHealth::id) == peers.end();
@@ -96,11 +97,13 @@ class EmptySnapshots {
     /// A start from the newest snapshot would lose state, for all that the member knows.
     [[nodiscard]] bool is_risky() const { return is_newest_empty_ && !setting_.value_or(false); }
     [[nodiscard]] bool has_started_empty() const { return has_started_empty_; }
+    /// Another voter has the state that this member's start has lost.
+    [[nodiscard]] bool has_lost_state() const { return has_started_empty_ && has_peer_with_state_; }
     /// Returns its bits of PeerHealth::layer_state.
     [[nodiscard]] std::uint8_t signs() const {
         return cluster::kJudgesEmptySnapshots | (is_needed() ? cluster::kNeedsEmptySnapshots : 0) |
                (setting_ == false && !has_started_empty_ ? cluster::kHasKeptState : 0) |
-               (has_started_empty_ && has_peer_with_state_ ? cluster::kHasLostState : 0);
+               (has_lost_state() ? cluster::kHasLostState : 0);
     }
 
   private:

@@ -72,6 +72,10 @@ TEST_CASE("empty snapshots: an empty start is a loss only beside a member that h
     CHECK((empty.signs() & cluster::kHasLostState) == 0);
     empty.on_peers(std::array{peer(1, kept.signs())});
     CHECK((empty.signs() & cluster::kHasLostState) != 0);
+    cluster::PeerHealth learner = peer(1, kept.signs());
+    learner.standing = cluster::Standing::kPermanentLearner;
+    empty.on_peers(std::array{learner});
+    CHECK_FALSE(empty.has_lost_state());
     kept.on_loaded(true);
     empty.on_peers(std::array{peer(1, kept.signs())});
     CHECK((empty.signs() & cluster::kHasLostState) == 0);
