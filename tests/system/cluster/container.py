@@ -104,6 +104,16 @@ class State(ContainerTest):
         cluster.start_pairs(**settings)
         cluster.await_whole()
 
+    def with_empty_snapshot(self):
+        cluster = self.cluster()
+        for member in cluster.members:
+            (cluster.folder(member) / 'write-nothing').touch()
+        cluster.start_pairs()
+        cluster.await_answers()
+        cluster.await_whole()
+        cluster.snapshot()
+        return cluster
+
     def replace(self, cluster, member, **settings):
         shutil.rmtree(member.dir)
         cluster.start_pairs(member, **settings)
@@ -151,13 +161,7 @@ class State(ContainerTest):
         self.assert_refused(cluster.fulmar(member, 'cluster', 'snapshot', '--wait'), 1, 'onTakeSnapshot wrote nothing')
 
     def test_a_new_member_gets_the_whole_log_if_the_leader_has_passed_over_its_snapshot(self):
-        cluster = self.cluster()
-        for member in cluster.members:
-            (cluster.folder(member) / 'write-nothing').touch()
-        cluster.start_pairs()
-        cluster.await_answers()
-        cluster.await_whole()
-        cluster.snapshot()
+        cluster = self.with_empty_snapshot()
         requests = cluster.settle()['requests']
         self.restarted(cluster, **{'container.empty-snapshots': False})
         cluster.kill_pairs(new := cluster.members[cluster.leader().id - 1])
@@ -167,13 +171,7 @@ class State(ContainerTest):
         self.assertNotIn('is not used', new.process.stderr)
 
     def test_a_member_that_has_started_empty_leaves_the_lead_to_those_with_state(self):
-        cluster = self.cluster()
-        for member in cluster.members:
-            (cluster.folder(member) / 'write-nothing').touch()
-        cluster.start_pairs()
-        cluster.await_answers()
-        cluster.await_whole()
-        cluster.snapshot()
+        cluster = self.with_empty_snapshot()
         cluster.settle()
         cluster.kill_pairs()
         empty, late, kept = cluster.members
