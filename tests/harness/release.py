@@ -8,9 +8,9 @@ import tempfile
 
 CLUSTER = {'fulmar-node': 'apps/fulmar-node/fulmar-node', 'fulmar': 'apps/fulmar/fulmar'}
 EXCHANGE = {name: f'apps/examples/exchange/{name}' for name in ('exchange_engine', 'exchange_load')}
+WITH_DEBIANS_COMPILER = ('93c2c880', '4d1ab0a0', '725b6284', 'f94f2fc1', '579fdcf', 'd41944b')
 # By the commit of each release, the default first.
-TARGETS = {'579fdcf': {**CLUSTER, **EXCHANGE}, 'd41944b': CLUSTER, 'f94f2fc1': {**CLUSTER, **EXCHANGE},
-           '725b6284': {**CLUSTER, **EXCHANGE}, '4d1ab0a0': {**CLUSTER, **EXCHANGE}, '93c2c880': {**CLUSTER, **EXCHANGE}}
+TARGETS = {commit: CLUSTER if commit == 'd41944b' else {**CLUSTER, **EXCHANGE} for commit in ('e29665a5', *WITH_DEBIANS_COMPILER)}
 
 
 def _run(*command, cwd):
@@ -42,8 +42,8 @@ def build(commit, targets):
         fcntl.flock(lock, fcntl.LOCK_EX)  # while another run builds it
         if not os.path.exists(tree):
             _unpack(commit, tree)
-        # The releases were made with Debian's compiler.
-        _run('env', 'CC=ccache /usr/bin/gcc', 'CXX=ccache /usr/bin/g++', 'scripts/build', '--', *targets.values(), cwd=tree)
+        compiler = ['CC=ccache /usr/bin/gcc', 'CXX=ccache /usr/bin/g++'] if commit in WITH_DEBIANS_COMPILER else []
+        _run('env', *compiler, 'scripts/build', '--', *targets.values(), cwd=tree)
     return {name: os.path.join(tree, 'build', target) for name, target in targets.items()}
 
 

@@ -34,7 +34,7 @@ release_env = environment({
     # Members, drivers and archives at once, on a machine that may have other work.
     'FULMAR_TEST_SLOW': get_option('b_sanitize') == 'none' ? '3' : '10',
 })
-foreach name : ['names', 'programs', 'settings', 'stored', 'stored_sequencer', 'stored_site', 'stored_versions']
+foreach name : ['names', 'programs', 'settings', 'stored', 'stored_recent', 'stored_sequencer', 'stored_site', 'stored_versions']
     # The test of the names runs fulmar-perf, which spins.
     is_shared = name != 'names'
     test('release ' + name.replace('_', ' '), isolated, args: files(name + '.py'), env: release_env,
@@ -47,11 +47,14 @@ endforeach
 test('release site upgrade', isolated, args: files('site_upgrade.py'), env: release_env,
     depends: [fulmard_exe, fulmar_exe, fulmar_node_exe], suite: 'long', timeout: 3600)
 
-# One application in four languages. The C program is compiled with today's header too, and `lint java` compiles the Java sources.
+# One application in four languages. The C program is compiled with the last release's header and today's too,
+# and `lint java` compiles the Java sources.
 release_tallies = [
     executable('release_tally_cpp', fourth_samples / 'programs/tally.cc', dependencies: sequencer_runtime_dep,
         override_options: lightly_optimized, build_by_default: false),
     executable('release_tally_c', fourth_samples / 'programs/tally.c', include_directories: '../golden/release-725b6284/include',
+        link_with: fulmar_c_lib, override_options: 'c_std=c99', build_by_default: false),
+    executable('release_tally_c_last', fourth_samples / 'programs/tally.c', include_directories: '../golden/release-e29665a5/include',
         link_with: fulmar_c_lib, override_options: 'c_std=c99', build_by_default: false),
     executable('release_tally_c_today', fourth_samples / 'programs/tally.c', dependencies: fulmar_c_dep,
         override_options: 'c_std=c99', build_by_default: false)]

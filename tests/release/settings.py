@@ -114,14 +114,23 @@ class SecondSettings(Settings):
     def test_the_keys_of_the_sixth_release(self):
         self.golden = RELEASES['93c2c880']
         self.test_every_key_of_a_member()
-        for program, name, lines in (
-                (NODE, 'container.toml', ['services = aeron', 'container.app-version = 1.0.2', 'container.archive-stream = 20']),
-                (ARCHIVE, 'fulmar-archive.toml', ['topic = plain', 'quotes.stream=1001', 'quotes.remote=true', 'quotes.keep=7d',
-                                                  'quotes.keep-bytes=200m', 'quotes.channel=aeron:udp'])):
-            printed = run([program, '--config', self.file(name), '--print-config'])
-            self.assertEqual((printed.returncode, printed.stderr), (0, ''))
-            for line in lines:
-                self.assertIn(line, printed.stdout)
+        self.assert_prints(NODE, 'container.toml', 'services = aeron', 'container.app-version = 1.0.2',
+                           'container.archive-stream = 20')
+        self.assert_prints(ARCHIVE, 'fulmar-archive.toml', 'topic = plain', 'quotes.stream=1001', 'quotes.remote=true',
+                           'quotes.keep=7d', 'quotes.keep-bytes=200m', 'quotes.channel=aeron:udp')
+
+    def test_the_keys_of_the_seventh_release(self):
+        self.golden = RELEASES['e29665a5']
+        self.test_every_key_of_a_member()
+        self.assert_prints(NODE, 'container.toml', 'authenticator = ipc', 'container.empty-snapshots = false',
+                           'container.slowest-client = 1m')
+        self.assert_prints(ARCHIVE, 'fulmar-archive.toml', 'topic-writer-role = gateway', 'require-checksums = true')
+
+    def assert_prints(self, program, name, *lines):
+        printed = run([program, '--config', self.file(name), '--print-config'])
+        self.assertEqual((printed.returncode, printed.stderr), (0, ''))
+        for line in lines:
+            self.assertIn(line, printed.stdout)
 
 
 class FourthDriver(SiteTest):
@@ -144,6 +153,10 @@ class FifthDriver(FourthDriver):
 
 class SixthDriver(FourthDriver):
     golden = RELEASES['93c2c880']
+
+
+class SeventhDriver(FourthDriver):
+    golden = RELEASES['e29665a5']
 
 
 if __name__ == '__main__':

@@ -147,5 +147,13 @@ class SixthCluster(StoredCluster):
     test_a_member_without_its_log_is_taken_in_again = None  # The older samples try that.
 
 
+class SeventhArchive(SixthArchive):
+    golden = RELEASES['e29665a5']
+
+
+class SeventhCluster(SixthCluster):
+    golden = RELEASES['e29665a5']
+
+
 if __name__ == '__main__':
     main()

@@ -303,5 +303,10 @@ class SixthSite(FifthSite):
         pack(self.top, self.SAMPLE)
 
 
+class SeventhSite(SixthSite):
+    """The same folders of the release e29665a5, with `quick-starts`."""
+    SAMPLE = pathlib.Path(RELEASES['e29665a5'], 'site.tar.xz')
+
+
 if __name__ == '__main__':
     main()

@@ -100,5 +100,9 @@ class SixthVersions(StoredVersions):
     sample = pathlib.Path(RELEASES['93c2c880'], 'versions.tar.xz')
 
 
+class SeventhVersions(StoredVersions):
+    sample = pathlib.Path(RELEASES['e29665a5'], 'versions.tar.xz')
+
+
 if __name__ == '__main__':
     main()
