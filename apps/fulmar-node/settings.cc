@@ -311,7 +311,7 @@ void add_behaviour(SettingTable& table, NodeOptions& o) {
 void add_history(SettingTable& table, NodeOptions& o) {
     MemberOptions& m = o.member;
     table.add({"may-found"}, m.may_found, config::Switch{},
-        "Whether this member may found a new cluster when its directory is empty; set it to false after the cluster's first start");
+        "Whether this member founds a new cluster without `fulmar cluster found` when its directory is empty, as an unmounted disk's is too");
     table.add({"level"}, m.first_level, Words<Level>{kLevelWords},
         "The level at which a new cluster starts; 1 lets its members go back to an older version. "
         "`fulmar cluster upgrade` raises the level of an existing cluster");

@@ -29,6 +29,8 @@ using cluster::OperatorVerb;
 constexpr double kEffectPause_s = 0.005;
 constexpr double kSnapshotPause_s = 0.05;
 constexpr double kSnapshotWait_s = 60;
+/// The members may have been started a moment ago.
+constexpr double kFoundingWait_s = 20;
 
 struct ClusterOptions {
     Common common;
@@ -66,6 +68,15 @@ struct Verb {
     const char* begun;
 };
 constexpr std::array kVerbs{
+    Verb{"found", "found a new cluster, once, of a member and all that it lists", OperatorVerb::kFound, false,
+        [](const MemberStatus& status, std::int32_t) {
+            return status->get<"leaderId">() >= 0 &&
+                   std::ranges::all_of(status->group<"members">(), [](const auto& each) {
+                       return each.template get<"diskHigh">() != 0 || each.template get<"diskLow">() != 0;
+                   });
+        },
+        "the cluster is founded",
+        "the members have elected no leader yet: see {1} on each, and give the command again"},
     Verb{"transfer", "hand the leadership over to a member", OperatorVerb::kTransfer, true,
         [](const MemberStatus& status, std::int32_t member) { return status->get<"leaderId">() == member; },
         "member {0} leads now", "the leadership was offered to member {0}, which has not taken it: see {1}"},
@@ -176,7 +187,8 @@ Result<bool> carry_out(MemberLine& line, const Verb& known, const MemberStatus& 
         if (status && known.has_effect(*status, member)) {
             // A membership shows before it is committed.
             logged_until = logged_until.value_or((*status)->get<"endPosition">());
-            if (!changes_members(known.verb) || (*status)->get<"commitPosition">() >= *logged_until) {
+            if ((!changes_members(known.verb) && known.verb != OperatorVerb::kFound) ||
+                (*status)->get<"commitPosition">() >= *logged_until) {
                 return true;
             }
         }
@@ -286,8 +298,9 @@ Status run_verb(const ClusterOptions& options, const Verb& known) {
                                  line->reach().advised("cluster status")) +
                              warnings_after(*line, known.verb, is_finished) +
                              (known.verb == OperatorVerb::kRemove ? denial_of(before, member) : "");
-    // The other commands take effect later. An offer of the leadership expires.
-    if (known.verb == OperatorVerb::kTransfer && !is_finished) {
+    // The other commands take effect later. An offer of the leadership expires, and a restart ends a
+    // founding.
+    if ((known.verb == OperatorVerb::kTransfer || known.verb == OperatorVerb::kFound) && !is_finished) {
         if (options.common.json) {
             print_json({{"pass", false}, {"finished", false}, {"outcome", text}});
         }
@@ -299,6 +312,9 @@ Status run_verb(const ClusterOptions& options, const Verb& known) {
 
 Run add_verb(CLI::App& cluster, const Verb& known) {
     auto options = std::make_shared<ClusterOptions>();
+    if (known.verb == OperatorVerb::kFound) {
+        options->login.timeout_s = kFoundingWait_s;
+    }
     auto* verb = cluster.add_subcommand(known.name, known.about);
     add_common(*verb, options->common);
     add_member_login(*verb, options->login, "one of the members' `admins`");
@@ -335,6 +351,10 @@ Run add_verb(CLI::App& cluster, const Verb& known) {
     if (known.verb == OperatorVerb::kShutdown) {
         verb->add_option("MEMBER", options->member, "the member's id; by default, that of --dir")
             ->check(drivers::non_negative());
+    } else if (known.verb == OperatorVerb::kFound) {
+        footer +=
+            "\nOtherwise --dir is the `driver-dir` of any member. All members must run, with empty directories.\n"
+            "Never put this command into a start script, since a disk that is not mounted looks empty too.";
     } else {
         footer +=
             "\nOtherwise --dir is the `driver-dir` of any member. A follower passes the command on to its leader.";

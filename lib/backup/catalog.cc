@@ -105,6 +105,7 @@ void Catalog::forget_before(std::uint64_t manifest) {
     std::erase_if(links_, [&](const Link& each) { return each.number < manifest; });
     std::erase_if(pieces_, is_removed);
     std::erase_if(gaps_, is_removed);
+    last_gap_ns_ = gaps_.empty() ? 0 : last_gap_ns_;
     std::erase_if(members_, is_removed);
     std::erase_if(applications_, is_removed);
     std::erase_if(prunings_, is_removed);

@@ -90,7 +90,7 @@ class Catalog {
     [[nodiscard]] bool is_withdrawn(const sequencer::KeptSnapshot& snapshot) const {
         return withdrawn_.contains(SnapshotKey::of(snapshot));
     }
-    /// Returns when the last gap was recorded, or 0.  units: ns since 1970
+    /// Returns when the last gap was recorded, or 0 without a gap.  units: ns since 1970
     [[nodiscard]] std::int64_t last_gap_ns() const { return last_gap_ns_; }
     /// Returns the position before which prunings have given up the snapshots, or 0.
     [[nodiscard]] std::int64_t pruned_until() const;

@@ -62,7 +62,8 @@ void ClaimReport::ask(std::int64_t position) {
         report.set<"historyHigh">(branch_.id.high)
             .set<"historyLow">(branch_.id.low)
             .set<"position">(position)
-            .set<"goesOn">(parts_.options.is_once ? 0 : 1);
+            .set<"goesOn">(parts_.options.is_once ? 0 : 1)
+            .set<"gaps">(static_cast<std::uint32_t>(parts_.chain.catalog().gaps().size()));
         report.data<"name">(parts_.options.name);
         report.data<"head">(std::span<const std::byte>(head));
         report.data<"expected">(

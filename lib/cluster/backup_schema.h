@@ -12,7 +12,7 @@
 
 namespace fulmar::cluster {
 
-struct BackupSchema : sbe::Schema<"fulmar.cluster.backup", 7119, 2,
+struct BackupSchema : sbe::Schema<"fulmar.cluster.backup", 7119, 3,
                           sbe::Description<"The requests of backups, and their answers.">> {};
 
 /// A backup reports that it has copied the log up to `position`. The leader logs this as a BackupReached.
@@ -20,11 +20,13 @@ struct BackupSchema : sbe::Schema<"fulmar.cluster.backup", 7119, 2,
 /// head: the hash of the backup's newest manifest.  expected: the `head` that the log last recorded for this
 /// name, or empty if the name has no claim. The leader logs the report only if `expected` is right, so that
 /// two backups with the same name cannot overwrite each other's claim.
-/// goesOn: 1 if the backup runs continuously, 0 if it ends when it has caught up.
+/// goesOn: 1 if the backup runs continuously, 0 if it ends when it has caught up.  gaps: those that it has
+/// not pruned.
 struct ReportBackup
     : sbe::Message<BackupSchema, "ReportBackup", 1, sbe::Field<"historyHigh", 1, std::uint64_t>,
           sbe::Field<"historyLow", 2, std::uint64_t>, sbe::Field<"position", 3, std::int64_t>,
-          sbe::Field<"goesOn", 7, std::uint8_t, sbe::Since<2>>, sbe::Data<"name", 4, sbe::VarUtf8>,
+          sbe::Field<"goesOn", 7, std::uint8_t, sbe::Since<2>>,
+          sbe::Field<"gaps", 8, std::uint32_t, sbe::Since<3>>, sbe::Data<"name", 4, sbe::VarUtf8>,
           sbe::Data<"head", 5, sbe::VarBytes>, sbe::Data<"expected", 6, sbe::VarBytes>> {};
 
 /// Asks the leader to end a backup's claim. If the members are configured with admins, only those may ask.

@@ -34,11 +34,16 @@ enum class OperatorVerb : std::uint8_t {
     kAdd = 20,        ///< the member becomes a learner; a SeatWanted (member_record_schema.h) follows
     kPromote = 21,    ///< the learner named is to vote
     kDemote = 22,     ///< the member named is to stay a learner
+    kFound = 23,      ///< a new cluster; memberId: the member to which the operator has given the command
 };
 /// Whether a verb only asks how things are.
 [[nodiscard]] constexpr bool is_question(OperatorVerb verb) {
     return verb == OperatorVerb::kStatus || verb == OperatorVerb::kSequencer ||
            verb == OperatorVerb::kStandbys || verb == OperatorVerb::kRetention;
+}
+/// Whether only a leader carries this command out.
+[[nodiscard]] constexpr bool needs_leader(OperatorVerb verb) {
+    return verb != OperatorVerb::kShutdown && verb != OperatorVerb::kFound;
 }
 struct OperatorVerbType
     : sbe::Enum<"OperatorVerb", OperatorVerb, sbe::Value<"STATUS", OperatorVerb::kStatus>,
@@ -48,7 +53,8 @@ struct OperatorVerbType
           sbe::Value<"REMOVE", OperatorVerb::kRemove>, sbe::Value<"SEQUENCER", OperatorVerb::kSequencer>,
           sbe::Value<"STANDBYS", OperatorVerb::kStandbys>, sbe::Value<"UPGRADE", OperatorVerb::kUpgrade>,
           sbe::Value<"RETENTION", OperatorVerb::kRetention>, sbe::Value<"ADD", OperatorVerb::kAdd>,
-          sbe::Value<"PROMOTE", OperatorVerb::kPromote>, sbe::Value<"DEMOTE", OperatorVerb::kDemote>> {};
+          sbe::Value<"PROMOTE", OperatorVerb::kPromote>, sbe::Value<"DEMOTE", OperatorVerb::kDemote>,
+          sbe::Value<"FOUND", OperatorVerb::kFound>> {};
 
 struct OperatorRequest
     : sbe::Message<OperatorSchema, "OperatorRequest", 1, sbe::Field<"correlationId", 1, std::int64_t>,

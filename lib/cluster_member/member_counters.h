@@ -57,6 +57,7 @@ inline constexpr std::int32_t kPeerSigns = 7479;  ///< PeerHealth::signs
 inline constexpr std::int32_t kPeerRefusal = 7520;
 /// It exists only for MemberHealth::silent_backups, and its key names the backup.  units: ns
 inline constexpr std::int32_t kBackupSilence = 7521;
+inline constexpr std::int32_t kBackupGaps = 7527;  ///< the same for MemberHealth::backup_gaps
 // A leader has these for each ZoneHealth. Their keys name the zone as others name a backup. A value that is
 // not known is -1.
 inline constexpr std::int32_t kZoneIndexesBehind = 7580;

@@ -213,6 +213,9 @@ Status Member::on_verb(OperatorVerb verb, std::int32_t member) {
         is_shutdown_asked_ = true;
         return Done{};
     }
+    if (verb == OperatorVerb::kFound) {
+        return membership_.founding.found(member);
+    }
     if (!is_serving()) {
         return fulmar::fail(ErrorCode::kGeneric, why_not_serving());
     }

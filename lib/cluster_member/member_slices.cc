@@ -68,6 +68,7 @@ void Member::gather_health() {
         facts.layer_state = layer_->state_for_peers();
     }
     facts.silent_backups = requests_.backups().silent(health_.time().at(now_), now_);
+    facts.backup_gaps = requests_.backups().gaps();
     facts.has_inherited_backup = std::ranges::any_of(state_.backups(),
         [this](const BackupClaim& each) { return each.is_inherited_by(state_.history().branches.back()); });
     facts.slows_for = is_serving() ? membership_.steps.slows_for() : raft::kNobody;

@@ -108,8 +108,8 @@ struct MemberOptions {
 
     /// A new cluster starts at the lowest level that one of its members names here. Later it has no effect.
     Level first_level = kNewestLevel;
-    /// Whether it may take part in founding a new cluster. Otherwise it only joins an existing one.
-    bool may_found = true;
+    /// Whether it takes part in founding a new cluster without an operator's command.
+    bool may_found = false;
 
     raft::Durability durability = raft::Durability::kQuorum;
     Duration election_timeout = milliseconds(75);

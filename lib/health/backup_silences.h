@@ -1,4 +1,4 @@
-/// Finds the backups that have stopped reporting. Only a leader receives their reports.
+/// Finds the backups that have stopped reporting, or report gaps. Only a leader receives their reports.
 /// threads: one owner.
 #pragma once
 
@@ -21,8 +21,19 @@ class BackupSilences {
     /// The timeout of a backup that this leader has not seen running. It may be a nightly one with `--once`.
     static constexpr Duration kClaimAgeMax = seconds(std::int64_t{26} * 3600);
 
-    void on_report(std::string_view name, bool goes_on, Instant now) {
-        heard_[std::string(name)] = {now, goes_on ? kSilenceMax : kClaimAgeMax};
+    void on_report(std::string_view name, bool goes_on, Instant now, std::int64_t gaps = 0) {
+        heard_[std::string(name)] = {now, goes_on ? kSilenceMax : kClaimAgeMax, gaps};
+    }
+
+    /// Returns the number of gaps of each backup that has any.
+    [[nodiscard]] std::map<std::string, std::int64_t> gaps() const {
+        std::map<std::string, std::int64_t> found;
+        for (const auto& [name, heard] : heard_) {
+            if (heard.gaps > 0) {
+                found[name] = heard.gaps;
+            }
+        }
+        return found;
     }
 
     /// Returns how long each overdue backup has been silent, and forgets backups that have no claim.
@@ -52,6 +63,7 @@ class BackupSilences {
     struct Heard {
         Instant at;
         Duration timeout = kClaimAgeMax;
+        std::int64_t gaps = 0;
     };
 
     std::map<std::string, Heard> heard_;

@@ -59,6 +59,11 @@ class MemberJudge {
                                  .when("branched", of_.has_inherited_backup)
                                  .with("members", of_.addresses));
         }
+        for (const auto& [name, gaps] : of_.backup_gaps) {
+            found_.push_back(health::Trouble{Kind::kBackupGap, name}
+                                 .with("it", "backup '" + name + "'")
+                                 .with("gaps", base::count_text(static_cast<std::size_t>(gaps), "gap")));
+        }
         return std::move(found_);
     }
 

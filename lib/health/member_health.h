@@ -217,6 +217,8 @@ struct MemberHealth {
     std::vector<BackupHealth> backups;
     /// How long each backup that seems to have stopped has been silent. Only a leader knows it.
     std::map<std::string, Duration> silent_backups;
+    /// The number of gaps in each backup that has reported any to this leader.
+    std::map<std::string, std::int64_t> backup_gaps;
 
     /// The silent members with which the driver gets no link, because one end refuses the other.
     std::map<raft::MemberId, health::AddressRefusal> refusals;

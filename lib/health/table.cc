@@ -139,12 +139,14 @@ constexpr auto kTable = std::to_array<KindRow>({
     // One member
     {Kind::kNoLeader, "no_leader", kCritical, kMember, "fulmar_cluster_leader", "FulmarClusterWithoutLeader",
         "{it} knows no leader[[; its directory is empty, but member {caller} knows it from an existing "
-        "cluster, so it founds none|{?waits}; its directory is empty, and it waits for an existing cluster|"
+        "cluster, so it founds none|{?waits}; its directory is empty, and it founds no cluster by itself|"
         "{?new}; its directory is new]]",
         "[[{?unlisted}restart it with that cluster's [members], and ]]"
         "[[{?caller}follow `fulmar cluster status --dir DRIVER-DIR` on that member's host; if that cluster "
         "is no longer wanted, stop its members and restart this one|"
-        "{?waits}check that its `dir` is mounted, or set `may-found = true` for a cluster's first start|"
+        "{?waits}check that its `dir` is mounted; if the cluster has run before, <cluster status --members "
+        "{members}> says whether `replace`, `add` or `recover` helps; only for a new cluster, run <cluster "
+        "found>, and see \"Found a new cluster\" in CHANGELOG.md|"
         "{?unrouted}start the other members, and check the DPDK port's router and prefix, as the further troubles say|"
         "{?new}if the cluster has run before, <cluster status --members {members}> says whether `replace` "
         "or `recover` helps, and a member that it does not list needs `add`; at a cluster's first start, a "
@@ -418,6 +420,10 @@ constexpr auto kTable = std::to_array<KindRow>({
         "{it} has not reported for {time}",
         "[[{?branched}the new history needs a new backup: deploy again, or name a new machine by `deploy backup "
         "MACHINE`, or give `fulmar backup run` an empty directory|see that `fulmar backup run` runs]][[, or end its claim with <backup retire {subject} --members {members}>]]"},
+    {Kind::kBackupGap, "backup_gap", kWarning, kApplication, "fulmar_troubles", "FulmarTroubleLasts",
+        "{it} has {gaps}, since the members removed log before it was copied",
+        "run the backup more often, or let the members keep more; once the log before the gap is no longer "
+        "needed, remove it with `fulmar backup prune`"},
     {Kind::kSnapshotsUnusable, "snapshots_unusable", kWarning, kApplication, "fulmar_sequencer_snapshots",
         "FulmarSnapshotsNotKept",
         "{it} [[(version {version}) ]]has no usable snapshots[[ ({reason})]], so it cannot start again once"

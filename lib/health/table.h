@@ -92,6 +92,7 @@ enum class Kind : std::uint8_t {
     kClaimLost,
     kLogFull,
     kBackupSilent,
+    kBackupGap,
     kSnapshotsUnusable,
     kSnapshotsFailing,
     kSnapshotsDisputed,

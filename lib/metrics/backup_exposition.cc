@@ -14,8 +14,8 @@ constexpr Family kBackupLag{"fulmar_backup_lag_bytes", "Committed log that the b
 constexpr Family kBackupDelay{"fulmar_backup_lag_seconds",
     "The age of the oldest committed entry that the backup lacks, or how long no member has answered."};
 constexpr Family kBackupSnapshots{"fulmar_backup_snapshots_wanted_bytes", "Snapshots that the backup lacks."};
-constexpr Family kBackupGap{
-    "fulmar_backup_last_gap_timestamp_seconds", "When the backup recorded its last gap, or 0."};
+constexpr Family kBackupGap{"fulmar_backup_last_gap_timestamp_seconds",
+    "When the backup recorded its last gap, or 0 if it has none or has pruned all."};
 constexpr Family kBackupDiskFree{"fulmar_backup_disk_free_bytes", "Free space on the backup's disk."};
 constexpr Family kBackupDiskFull{"fulmar_backup_disk_full", "1 while the backup waits for room on its disk."};
 constexpr Family kBackupTrouble{

@@ -36,7 +36,8 @@ CounterValues& subject_of(const observe::CounterView& counter, MemberReading& me
     if (type >= sequencer::counter_type::kClaimBytes && type <= sequencer::counter_type::kSnapshotBytes) {
         return member.holders[std::string(layout::channel_in_key(counter.key, sequencer::kNameLengthInKey))];
     }
-    if (type == kBackupClaimBytes || type == kBackupClaimState || type == kBackupSilence) {
+    if (type == kBackupClaimBytes || type == kBackupClaimState || type == kBackupSilence ||
+        type == kBackupGaps) {
         static_assert(cluster::kBackupNameInKey == sequencer::kNameLengthInKey, "both label metrics alike");
         return member.backups[std::string(layout::channel_in_key(counter.key, cluster::kBackupNameInKey))];
     }
@@ -117,6 +118,9 @@ cluster::MemberHealth health_of(const MemberReading& member, const Look& look) {
     for (const auto& [name, values] : member.backups) {
         if (values.is_set(kBackupSilence)) {
             health.silent_backups[name] = nanoseconds(values.known(kBackupSilence).value_or(0));
+        }
+        if (values.is_set(kBackupGaps)) {
+            health.backup_gaps[name] = values.known(kBackupGaps).value_or(0);
         }
         health.backups.push_back({name, values.known(kBackupClaimBytes).value_or(0),
             values.state<cluster::BackupClaimState>(kBackupClaimState)

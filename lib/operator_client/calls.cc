@@ -101,8 +101,8 @@ ClusterCall::ClusterCall(Connection& connection, const ClusterCommand& command, 
       command_(connection, request_) {}
 
 StatusCall ClusterCall::status_call(Instant start) const {
-    const bool needs_leader = request_.verb != cluster::OperatorVerb::kShutdown;
-    return StatusCall(connection_, needs_leader ? std::optional(deadline_) : std::nullopt, start);
+    return StatusCall(
+        connection_, needs_leader(request_.verb) ? std::optional(deadline_) : std::nullopt, start);
 }
 
 CallProgress<Done> ClusterCall::poll(Instant now) {

@@ -22,6 +22,7 @@ class ClusterSubject final : public ScaleSubject {
         node.dir = folder_;
         node.services = {"echo"};
         node.driver = driver_options();
+        node.member.may_found = true;
         node.member.members = {{.id = 0,
             .ingress = address(kIngressPort),
             .consensus = address(kIngressPort + 1),

@@ -68,6 +68,7 @@ class MemberHost {
     static cluster::MemberOptions options_of(int id, bool is_sequencer, const MemberSetup& setup) {
         cluster::MemberOptions options;
         options.id = id;
+        options.may_found = true;
         options.first_level = setup.level;
         options.log_mtu = setup.mtu;
         if (is_sequencer) {

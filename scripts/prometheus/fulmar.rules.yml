@@ -607,7 +607,7 @@ groups:
           summary: The disk of backup {{ $labels.backup }} is full.
           description: Run `fulmar backup prune`, or make room. The backup then goes on by itself.
       - alert: FulmarBackupHasGap
-        expr: fulmar_backup_last_gap_timestamp_seconds > 0 and time() - fulmar_backup_last_gap_timestamp_seconds < 86400
+        expr: fulmar_backup_last_gap_timestamp_seconds > 0
         labels: {severity: critical}
         annotations:
           summary: Backup {{ $labels.backup }} has missed a part of the log.

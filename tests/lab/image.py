@@ -50,6 +50,18 @@ def check_confinement(pod):
     return int(user)
 
 
+def check_waiting(members):
+    """Members with empty volumes hear each other for several election timeouts, and elect nobody."""
+    def status(pod):
+        return json.loads(pod.execute('fulmar', 'cluster', 'status', '--json'))
+    for pod in members.pods.values():
+        await_that(lambda: all(each['connected'] for each in status(pod)['members']), f'{pod.name} hears all', 60)
+    said = members.pods[0].execute('sh', '-c', 'fulmar status --wait --timeout 5 2>&1 || true')
+    assert 'is mounted' in said and 'cluster found' in said, said
+    assert [status(pod)['term'] for pod in members.pods.values()] == [0] * 3, 'empty members have held an election'
+    members.check_alive()
+
+
 def play_in(run, folder, stack):
     def start(name, *words, **options):
         process = subprocess.Popen([*map(str, words)], stderr=stack.enter_context(open(folder / f'{name}.log', 'w')), text=True,
@@ -75,6 +87,8 @@ def play_in(run, folder, stack):
     user = check_confinement(members.pods[0])
     members.create(1, 11)
     members.create(2, 12)
+    check_waiting(members)
+    members.pods[0].execute(*re.search(r'-- (fulmar cluster found)`', PAGE.read_text())[1].split())
     members.await_ready()
     run.say(f'three members are ready as user {user}')
 
@@ -89,7 +103,6 @@ def play_in(run, folder, stack):
     teller.start()
     teller.await_more()
 
-    members.variables['FULMAR_NODE_MAY_FOUND'] = 'false'
     for index in (2, 1, 0):
         replace(f'member {index} was stopped, and has a new address', 'TERM', {index: 20 + index})
     for index in (2, 1, 0):
@@ -112,8 +125,14 @@ def play_in(run, folder, stack):
             return log.count(': alice 1\n'), [int(number) for number in re.findall(r': alice has (\d+)$', log, re.M)]
         await_that(lambda: stored() == (teller.answered, [*range(1, teller.answered + 1)]),
                    f'each request and answer once in the log of {pod.name}', 30)
-    members.check_alive()
-    return {'pass': True, 'user': user, 'replaced': members.created - 3, 'answered': teller.answered}
+    for index in range(3):
+        members.delete(index, 'KILL')
+        shutil.rmtree(folder / f'data-fulmar-{index}')
+    for index in range(3):
+        members.create(index, 60 + index)
+    check_waiting(members)
+    run.say('three members without their volumes wait')
+    return {'pass': True, 'user': user, 'replaced': members.created - 6, 'answered': teller.answered}
 
 
 def play(run):

@@ -54,7 +54,7 @@ class Pod:
         found = dict(LINKS)
         for entry in self.owner.container['env']:
             value = entry['value'] if 'value' in entry else fields[entry['valueFrom']['fieldRef']['fieldPath']]
-            found[entry['name']] = self.expanded(self.owner.variables.get(entry['name'], value), found)
+            found[entry['name']] = self.expanded(value, found)
         return found
 
     @staticmethod
@@ -156,7 +156,7 @@ class StatefulSet:
         assert (service['metadata']['name'], service['spec']['clusterIP']) == (self.spec['serviceName'], 'None'), service
         assert service['spec']['publishNotReadyAddresses'], service
         self.folder, self.root, self.hosts = folder, folder / 'bundle/rootfs', folder / 'hosts'
-        self.pods, self.variables, self.created = {}, {}, 0
+        self.pods, self.created = {}, 0
         (folder / 'layout').mkdir()
         command('tar', '--extract', '--file', image, '--directory', folder / 'layout')
         command('umoci', 'unpack', f'--image={folder}/layout:{command("umoci", "ls", f"--layout={folder}/layout").strip()}',

@@ -55,6 +55,7 @@ MEMBER = AS_USER + f'''
 cat >node.toml <<END
 {config_text(CONFIG)}END
 fulmar-node --config node.toml >said &
+fulmar cluster found --dir /dev/shm/member
 until grep -q "leads in term" said; do kill -0 $!; sleep 0.1; done
 fulmar cluster status --dir /dev/shm/member
 kill $!

@@ -38,6 +38,7 @@ cat >/etc/fulmar/fulmar-node-0.toml <<END
 echo "# a setting of this machine
 term-buffer-length = \\"1m\\"" >>/etc/fulmar/fulmard-main.toml
 systemctl enable --now $units
+fulmar cluster found --dir "/dev/shm/fulmar-$(main_process fulmar-node@0)" --timeout 120
 '''
 ARE_RIGHTS = '''
 for unit in $units; do

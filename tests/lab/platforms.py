@@ -32,6 +32,7 @@ PATH=/usr/local/bin:/usr/bin:/bin; cd /tmp
 fulmar init prod 127.0.0.1
 cp -r prod/host0/etc/* /etc/fulmar
 $(sed -n 's/%p/fulmar-node/; s/%i/prod/; s/^ExecStart=//p' /usr/lib/systemd/system/fulmar-node@.service) &
+fulmar cluster found --cluster prod
 fulmar status --cluster prod --wait
 """
 # By name: a script, and what it must print.

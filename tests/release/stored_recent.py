@@ -44,7 +44,7 @@ class QuickStarts(SequencerTest):
         self.members(3, **self.SETTINGS)
         replicas = self.replicas('slow', 10)
         self.ask(self.MESSAGES - 1)
-        await_that(lambda: all(any(folder.rglob('*.snapshot')) for folder in (self.of_unit, self.named)), 'both snapshots', 60)
+        await_that(lambda: all(any(folder.rglob('snapshot-0*')) for folder in (self.of_unit, self.named)), 'both snapshots', 10)
         self.assertEqual(self.ask(1), self.MESSAGES)
         for process in (*replicas, *self.cluster.members):
             process.kill()
@@ -54,7 +54,8 @@ class QuickStarts(SequencerTest):
 
     def test_members_and_replicas_go_on(self):
         shutil.unpack_archive(self.SAMPLE, self.stored)
-        self.members(3, lambda directory: shutil.copytree(self.stored / 'members', directory, dirs_exist_ok=True), **self.SETTINGS)
+        self.members(3, lambda directory: shutil.copytree(self.stored / 'members', directory, dirs_exist_ok=True),
+                     **self.SETTINGS)
         first, _ = self.replicas('count')
         self.assertEqual(self.ask(1), self.MESSAGES + 1)
         first.kill()

@@ -202,6 +202,7 @@ class Takeover(SiteTest):
             write_idle_application(host / 'programs/counter.v1', 'counter')
         for words in ([], ['teller', 'desk'], ['backup', 'desk']):
             machines.succeed(site / 'deploy', *words)
+        machines.succeed(FULMAR, 'cluster', 'found', '--cluster', site, '--timeout', 60)
         whole = FULMAR, 'status', '--cluster', site, '--wait', '--whole', '--timeout', 60
         machines.succeed(*whole)
 

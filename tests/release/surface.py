@@ -12,7 +12,8 @@ NODE = os.environ['FULMAR_NODE']
 SIMULATE = os.environ['SIMULATE']
 GOLDEN = os.path.join(os.path.dirname(os.path.dirname(os.path.abspath(__file__))), 'golden/release')
 RELEASES = {'d41944b': GOLDEN,
-            **{commit: f'{GOLDEN}-{commit}' for commit in ('579fdcf', 'f94f2fc1', '725b6284', '4d1ab0a0', '93c2c880', 'e29665a5')}}
+            **{commit: f'{GOLDEN}-{commit}'
+               for commit in ('579fdcf', 'f94f2fc1', '725b6284', '4d1ab0a0', '93c2c880', 'e29665a5')}}
 PROGRAMS = {'fulmard': FULMARD, 'fulmar': FULMAR, 'fulmar-archive': ARCHIVE, 'fulmar-node': NODE, 'fulmar-perf': PERF,
             'simulate': SIMULATE}
 

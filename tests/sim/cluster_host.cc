@@ -99,6 +99,9 @@ int ClusterHost::poll() {
         return poll_start(now);
     }
     const int work = process_->member->poll(now);
+    if (!*options_.is_founded) {
+        found(now);
+    }
     if (verdict_.verbose()) {
         note_part();
     }
@@ -112,6 +115,16 @@ int ClusterHost::poll() {
         durable_ = process_->member->consensus().durable();
     }
     return work;
+}
+
+void ClusterHost::found(Instant now) {
+    const raft::Node& consensus = process_->member->consensus();
+    *options_.is_founded =
+        consensus.membership().names_disks() && consensus.membership_position() <= consensus.commit();
+    if (now >= next_found_) {
+        next_found_ = now + kClusterReconnect;
+        (void)process_->member->operators().on_verb(cluster::OperatorVerb::kFound, id());
+    }
 }
 
 void ClusterHost::note_part() {
@@ -187,6 +200,27 @@ int ClusterHost::poll_start(Instant now) {
                       std::to_string(process.opening->log().facts().end));
     }
     return 1;
+}
+
+void try_without_disks(const std::vector<std::unique_ptr<ClusterHost>>& hosts, Verdict& verdict,
+    const std::function<void(Duration)>& advance) {
+    verdict.note("all members start again without their disks");
+    for (const auto& host : hosts) {
+        if (host->is_up()) {
+            host->kill(std::nullopt);
+        }
+        host->lose_disk();
+        host->start();
+    }
+    const auto has_founded = [](const auto& host) {
+        return host->member() != nullptr && host->member()->consensus().leader() != raft::kNobody;
+    };
+    for (int step = 0; step < 100 && !verdict.failed(); ++step) {
+        advance(milliseconds(5));
+        if (std::ranges::any_of(hosts, has_founded)) {
+            verdict.fail("members without their disks have founded an empty cluster");
+        }
+    }
 }
 
 }  // namespace fulmar::sim

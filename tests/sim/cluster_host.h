@@ -28,6 +28,8 @@ struct ClusterHostOptions {
     drivers::StorageFaultSpec faults;
     Duration sync_most{};  ///< the longest that a sync takes
     Duration sync_least{};
+    /// The hosts of a cluster share it. An operator repeats `fulmar cluster found` until it is true.
+    std::shared_ptr<bool> is_founded = std::make_shared<bool>(false);
 };
 
 class ClusterHost final : public Actor {
@@ -80,6 +82,7 @@ class ClusterHost final : public Actor {
     };
 
     int poll_start(Instant now);
+    void found(Instant now);
     void end_by_itself(const std::string& why);
     /// Says what it does in the consensus now, when that has changed.
     void note_part();
@@ -98,7 +101,13 @@ class ClusterHost final : public Actor {
     std::uint64_t ended_ = 0;
     std::uint64_t installed_ = 0;
     Instant next_connect_;
+    Instant next_found_;
     std::string part_;  // in the consensus, as it was noted last
 };
+
+/// All hosts start again with empty disks, and none of them may get a leader. It ends a world, and spares its
+/// other oracles. `advance` lets time pass without them.
+void try_without_disks(const std::vector<std::unique_ptr<ClusterHost>>& hosts, Verdict& verdict,
+    const std::function<void(Duration)>& advance);
 
 }  // namespace fulmar::sim

@@ -346,6 +346,13 @@ ClusterWorldResult ClusterWorld::run() {
             count(ClusterCount::kSnapshot, member->snapshots().newest() > 0 ? 1 : 0);
         }
     }
+    if (base::Prng(plan_.seed, 31).chance(0.25) && !verdict_.failed()) {
+        count(ClusterCount::kAllDisksLost);
+        try_without_disks(hosts_, verdict_, [this](Duration time) {
+            for (const Instant until = time_.now + time; scheduler_.step(until);) {
+            }
+        });
+    }
     count(ClusterCount::kTerm, oracle_->terms());
     count(ClusterCount::kCommitted, static_cast<std::uint64_t>(oracle_->committed()));
     count(ClusterCount::kLost, transport_counts_[Count::lost]);

@@ -1,6 +1,7 @@
 """Three `fulmar-node` on loopback that differ where they should not: in the addresses of their configurations, in their
 services, in the state that these have come to. Each difference is named by a member's log, its errors, its status and a
 counter, and clients are told the truth."""
+import json
 import os
 
 from harness import FULMAR, SystemTest, await_that, main, run
@@ -121,6 +122,47 @@ class ClusterMembers(SystemTest):
         for member in cluster.members:
             self.await_named(member, 'no quorum has the same state', 'go on')
         self.assertEqual(len(self.count(cluster, 3)), 3)
+
+
+class Founding(SystemTest):
+    def start_with_defaults(self, *members):
+        for member in members:
+            member.environment = {**member.environment, 'FULMAR_NODE_MAY_FOUND': None}
+            self.cluster.start(member)
+
+    def assert_waits(self, member):
+        await_that(lambda: 'is mounted' in member.process.output(), f'the advice of member {member.id}', 30, member.process)
+        status = run([FULMAR, 'status', '--dir', member.driver_dir])
+        self.assertRegex(status.stdout, r'(?s)is mounted.*`fulmar cluster found --dir')
+        self.assertEqual(member.status()['term'], 0)
+
+    def test_three_members_are_founded_once_and_wait_without_their_disks(self):
+        self.cluster = Cluster(Loopback(), settings=SETTINGS)
+        self.addCleanup(self.cluster.close)
+        first, second, third = members = self.cluster.members
+        found = [FULMAR, 'cluster', 'found', '--dir', first.driver_dir, '--timeout']
+        self.start_with_defaults(first, second)
+        self.assert_waits(first)
+        self.await_refusal_of([*found, 1], 'member 2 does not answer')
+        self.start_with_defaults(third)
+        self.assert_refused(run([FULMAR, 'cluster', 'found', '--members', self.cluster.ingress(), '--dir', self.driver().dir]),
+                            1, 'takes no commands over the network')
+        done = run([*found, 30, '--json'], 60)
+        self.assertEqual((done.returncode, json.loads(done.stdout)['finished']), (0, True), done.output())
+        self.assert_refused(run([*found, 30]), 1, 'founded already')
+
+        for member in members:
+            member.kill()
+        for member in (first, second):
+            os.rename(member.dir, f'{member.dir}.unmounted')
+        self.start_with_defaults(*members)
+        self.await_refusal_of([*found, 5], "member 2 has a cluster's log")
+        third.kill()
+        os.rename(third.dir, f'{third.dir}.unmounted')
+        self.start_with_defaults(third)
+        await_that(lambda: all(each['connected'] for each in third.status()['members']), 'the members hear each other')
+        for member in members:
+            self.assert_waits(member)
 
 
 if __name__ == '__main__':

@@ -144,7 +144,10 @@ class Process:
         self.args = args
         environment = {key: value for key, value in os.environ.items()
                        if not key.startswith(('AERON_', 'FULMAR_'))}
-        environment.update(env or {})
+        # Tests start new clusters all the time. One that tries the default gives this variable the value None.
+        if any(os.path.basename(arg) == 'fulmar-node' for arg in args):
+            environment['FULMAR_NODE_MAY_FOUND'] = 'true'
+        environment = {key: value for key, value in {**environment, **(env or {})}.items() if value is not None}
         self._lines = {'stdout': [], 'stderr': []}
         self.child = Child(args, stdin=stdin or subprocess.DEVNULL, stdout=subprocess.PIPE,
                            stderr=subprocess.PIPE, text=True, errors='replace', env=environment)

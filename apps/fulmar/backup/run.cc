@@ -215,7 +215,7 @@ Result<int> run_backup(BackupRunFlags& flags) {
         return status;
     }
     // A timer that starts it sees only the exit status.
-    if (run.catalog().last_gap_ns() != last_gap_ns) {
+    if (!run.catalog().gaps().empty() && run.catalog().last_gap_ns() != last_gap_ns) {
         return fail(ErrorCode::kGeneric,
             "the backup is up to date, but has a new gap, because the members had purged log that it lacked: run it more often, "
             "or let them keep more");

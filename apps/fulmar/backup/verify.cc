@@ -136,6 +136,13 @@ BackupVerdict examine(BackupDirectory& directory, const BackupVerifyOptions& opt
     for (const std::string& error : lacks.errors) {
         verdict.damage.push_back({"", error});
     }
+    for (const backup::Gap& gap : catalog.gaps()) {
+        verdict.damage.push_back({"",
+            fmt::format(
+                "the backup has a gap from {} to {}, since the members had purged that log: look for it in "
+                "another backup, and prune this one beyond the gap; see \"A backup with a gap fails\" in CHANGELOG.md",
+                backup_place_text(catalog, gap.begin), backup_place_text(catalog, gap.end))});
+    }
     return verdict;
 }
 
@@ -163,14 +170,8 @@ void print_verdict_text(const backup::Catalog& catalog, const BackupVerdict& ver
     if (!verdict.damage.empty()) {
         return;
     }
-    fmt::print("verified {} and {} with {}{}\n", base::count_text(catalog.links().size(), "manifest"),
-        base::count_text(verdict.files, "file"), base::size_text(verdict.length),
-        catalog.gaps().empty() ? ""
-                               : "; the log has " + base::count_text(catalog.gaps().size(), "recorded gap"));
-    for (const backup::Gap& gap : catalog.gaps()) {
-        fmt::print("gap: the backup lacks the log from {} to {}\n", backup_place_text(catalog, gap.begin),
-            backup_place_text(catalog, gap.end));
-    }
+    fmt::print("verified {} and {} with {}\n", base::count_text(catalog.links().size(), "manifest"),
+        base::count_text(verdict.files, "file"), base::size_text(verdict.length));
     for (const std::string& name : verdict.lacking) {
         fmt::print("a restore to the end lacks {}, which has no usable snapshot\n", base::printable(name));
     }

@@ -200,7 +200,7 @@ Result<Survivor> examine_survivor(const std::string& dir, const std::string& fil
     if (survivor.memberships.empty()) {
         return fail(ErrorCode::kGeneric,
             "the log names no members: this member has never followed a leader, so go on from another one, or "
-            "start all with empty directories");
+            "start all with empty directories and run `fulmar cluster found`");
     }
     return survivor;
 }

@@ -78,6 +78,8 @@ Result<Site> Site::create(Folder& folder, Description description) {
     Site site(folder, std::move(description));
     folder.write(kDescriptionFile, filled("site.toml", {{"CLUSTER", site.name()}}));
     folder.write(kLoginsFile, "");
+    folder.write(kUnfoundedFile,
+        "The first deploy that starts all voters removes this file, and founds the cluster.\n");
     FULMAR_TRY_VOID(site.site_.is_sealed() ? Done{} : site.draw_members_key());
     return site;
 }

@@ -17,6 +17,9 @@ namespace fulmar::site {
 /// A subfolder has this file once a deploy has reached one of its machines.
 inline constexpr const char* kDeployedFile = "/deployed";
 
+/// Only a site that has this file founds its cluster. The deploy removes it before it does.
+inline constexpr const char* kUnfoundedFile = "unfounded";
+
 /// Who makes a change, and when. Both are single words.
 struct Author {
     std::string name;

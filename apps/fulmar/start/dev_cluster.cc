@@ -156,7 +156,7 @@ class DevCluster {
             folder_->driver_dir_of(id), "--cluster-name",
             folder_->cluster_name().substr(0, kMemberClusterNameMax), "--sequencer.enabled", "true",
             "--credentials-file", folder_->login_file(), "--admins", DevFolder::kLogin, "--remote-commands",
-            "true", "--driver-settings", "dir-delete-on-shutdown=true",
+            "true", "--may-found", "true", "--driver-settings", "dir-delete-on-shutdown=true",
             // A developer's machine has little room, and pauses while it compiles.
             "--segment-length", "16m", "--sequencer.log-max", "1g", "--election-timeout",
             folder_->size() == 1 ? "75ms" : "400ms"};

@@ -23,6 +23,7 @@ std::pair<RowList, std::string> row_with(const health::Trouble& trouble, std::in
         case Kind::kCertificateExpiring: return {RowList::kCertificates, process};
         case Kind::kPeerCertificateExpiring:
             return {RowList::kPeerCertificates, figure_or(trouble, "name", "")};
+        case Kind::kBackupGap:
         case Kind::kBackupSilent: return {RowList::kBackups, subject};
         case Kind::kOther: return {RowList::kCluster, ""};
         default: break;

@@ -88,6 +88,11 @@ void HealthCounters::set_backups(const MemberHealth& health) {
         set_of_backup(silent_backups_[name], name, counter_type::kBackupSilence,
             "Cluster backup silence, ns: ", silence.ns);
     }
+    std::erase_if(
+        backup_gaps_, [&health](const auto& each) { return !health.backup_gaps.contains(each.first); });
+    for (const auto& [name, gaps] : health.backup_gaps) {
+        set_of_backup(backup_gaps_[name], name, counter_type::kBackupGaps, "Cluster backup gaps: ", gaps);
+    }
 }
 
 void HealthCounters::set_peers(const MemberHealth& health) {

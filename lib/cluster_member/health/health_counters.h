@@ -55,6 +55,7 @@ class HealthCounters {
     };
     std::map<std::string, BackupCounters> backups_;
     std::map<std::string, client::PendingCounter> silent_backups_;
+    std::map<std::string, client::PendingCounter> backup_gaps_;
     struct PeerCounters {
         client::PendingCounter standing;
         client::PendingCounter clock_difference;

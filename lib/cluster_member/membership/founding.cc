@@ -4,6 +4,9 @@
 #include <utility>
 #include <vector>
 
+#include "base/plant.h"
+#include "cluster/operator_schema.h"
+#include "cluster/relay_schema.h"
 #include "cluster/visit_schema.h"
 #include "raft/given_up_disks.h"
 
@@ -20,6 +23,13 @@ constexpr std::string_view kCallPurpose = "call";
 
 MacKey call_key(const Secret& key) {
     return MacKey(MacKey(key).sign(std::as_bytes(std::span(kCallPurpose))));
+}
+
+Status refuse_beside(raft::MemberId member) {
+    return fail(ErrorCode::kGeneric,
+        "member " + std::to_string(member) +
+            " has a cluster's log, so no new cluster is founded: check that this member's `dir` is mounted, "
+            "and follow the status of that member");
 }
 
 }  // namespace
@@ -50,6 +60,50 @@ void Founding::poll(Instant now) {
             call(member.id);
         }
     }
+}
+
+bool Founding::may_found() const {
+    return parts_.options.may_found || is_permitted_ || FULMAR_PLANTED(kStallUnnoticed);
+}
+
+Status Founding::check_others() const {
+    Status checked = Done{};
+    for (const raft::Member& member : parts_.node.membership().members) {
+        const PeerHistories::Report* report = parts_.histories.report_of(member.id);
+        // An interrupted founding may have left entries, and is then finished from a member that has them.
+        if (report != nullptr && report->lineage.used_until > 0 && parts_.node.log_end() == 0) {
+            return refuse_beside(member.id);
+        }
+        if (member.id != parts_.options.id && (report == nullptr || !parts_.links.has_session(member.id))) {
+            checked = fail(ErrorCode::kResourceTemporarilyUnavailable,
+                "member " + std::to_string(member.id) +
+                    " does not answer, and a new cluster needs all members: start it or check the network, and "
+                    "run `fulmar cluster found` again");
+        }
+    }
+    return checked;
+}
+
+Status Founding::found(raft::MemberId asked) {
+    if (!is_new()) {
+        return fail(ErrorCode::kGeneric,
+            "the cluster is founded already, so nothing has changed: see `fulmar cluster status`");
+    }
+    if (caller_) {
+        return refuse_beside(*caller_);
+    }
+    if (asked == parts_.options.id) {
+        FULMAR_TRY_VOID(check_others());
+        const std::vector<std::byte> command = encode_visit<OperatorRequest>([asked](auto& request) {
+            request.template set<"verb">(OperatorVerb::kFound).template set<"memberId">(asked);
+        });
+        for (const raft::Member& member : parts_.node.membership().members) {
+            parts_.links.send<RelayedCommand>(member.id,
+                [&command](auto& relayed) { relayed.template data<"command">(std::span(command)); });
+        }
+    }
+    is_permitted_ = true;
+    return Done{};
 }
 
 void Founding::on_heard(raft::MemberId member, Instant now) {
@@ -129,7 +183,7 @@ void Founding::on_outsider(const sbe::Decoder<MemberCall>& call, Instant now) {
 
 void Founding::describe(MemberHealth& health) const {
     health.is_new = is_new() && parts_.node.leader() == raft::kNobody;
-    health.may_found = parts_.options.may_found;
+    health.may_found = may_found();
     health.caller = caller_;
     health.may_found_alone =
         lists_only_itself_ && parts_.options.may_found &&

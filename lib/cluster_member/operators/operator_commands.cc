@@ -72,7 +72,7 @@ void OperatorCommands::take(
     raft::MemberId from, std::span<const std::byte> command, Instant now, OperatorHandler& handler) {
     if (const auto request = sbe::Decoder<OperatorRequest>::decode(command)) {
         const Asker asker{from, request->get<"correlationId">()};
-        if (parts_.leadership.is_ours || request->get<"verb">() == OperatorVerb::kShutdown) {
+        if (parts_.leadership.is_ours || !needs_leader(request->get<"verb">())) {
             execute(asker, *request, command.subspan(request->encoded_length()), handler);
         } else {
             pass_on(asker, command, "run the same command on its machine, with its `driver-dir` as --dir");

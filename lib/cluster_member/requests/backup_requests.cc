@@ -64,7 +64,7 @@ bool BackupRequests::take(Visit& visit, const sbe::Decoder<ReportBackup>& report
         return false;
     }
     if (claim != nullptr) {
-        silences_.on_report(name, report.get<"goesOn">() == 1, now);
+        silences_.on_report(name, report.get<"goesOn">() == 1, now, report.get<"gaps">().value_or(0));
     }
     std::ranges::copy(report.data<"head">(), head.begin());
     const std::span<const std::byte> expected = report.data<"expected">();

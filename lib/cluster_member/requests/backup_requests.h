@@ -41,6 +41,8 @@ class BackupRequests {
     bool on_visit(Visit& visit, Instant now);
     /// Returns MemberHealth::silent_backups.  time_ns: the cluster's time
     [[nodiscard]] std::map<std::string, Duration> silent(std::int64_t time_ns, Instant now);
+    /// Returns MemberHealth::backup_gaps.
+    [[nodiscard]] std::map<std::string, std::int64_t> gaps() const { return silences_.gaps(); }
 
   private:
     // Each of these three returns false if it has refused the visit.

@@ -384,6 +384,12 @@ HistoryWorldResult HistoryWorld::run() {
     await("all is done", [this] { return missing().empty(); });
     await("the log has all that requesters were told", [this] { return oracle_.requests().is_judged(); });
     oracle_.check_disks();
+    if (base::Prng(draws_.next(), 31).chance(0.25) && !verdict_.failed()) {
+        try_without_disks(hosts_, verdict_, [this](Duration time) {
+            for (const Instant until = time_.now + time; scheduler_.step(until);) {
+            }
+        });
+    }
 
     trace_.add(TraceKind::kClient, oracle_.digest(), scheduler_.steps());
     result_.hash = trace_.hash();

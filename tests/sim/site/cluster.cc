@@ -109,9 +109,11 @@ Order* Cluster::order_heard_by(Computer& host) {
 MemberFacts Cluster::facts_of(Computer& host) {
     const Order* const order = order_heard_by(host);
     const int id = member_on(host).value_or(0);
-    return order == nullptr
-               ? MemberFacts{}
-               : MemberFacts{presence(*order, id) == Presence::kPresent, order->leader == id, true};
+    MemberFacts facts =
+        order == nullptr ? MemberFacts{}
+                         : MemberFacts{presence(*order, id) == Presence::kPresent, order->leader == id, true};
+    facts.is_empty = host.member() != nullptr ? std::optional(!host.log()->order) : std::nullopt;
+    return facts;
 }
 
 std::optional<ClusterView> Cluster::view_from(Computer& host) {

@@ -68,6 +68,8 @@ class Cluster {
     /// Call it when a process may have ended.
     void notice_ends();
     [[nodiscard]] Status command(Computer& host, const Step& step);
+    /// This is `fulmar cluster found`. Returns false if it is refused.
+    bool found_with(Computer& first);
     /// Begins a history after those, and returns the text of each voter's copy.
     [[nodiscard]] std::map<int, std::string> restore(Order from, const std::map<int, std::string>& voters);
     [[nodiscard]] const Log& copy_named(const std::string& text) const { return copies_.at(text); }
@@ -85,7 +87,6 @@ class Cluster {
 
     // cluster_changes.cc
     [[nodiscard]] std::string new_history();
-    void found_with(Computer& first);
     void lead(std::size_t index);
     void catch_up(std::size_t index, int member);
     void back_up(Computer& machine);

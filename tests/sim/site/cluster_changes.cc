@@ -10,10 +10,10 @@ std::string Cluster::new_history() {
     return fmt::format("h{}", run_.serial());
 }
 
-/// Empty members found a cluster once all that they list run, and list the same.
-void Cluster::found_with(Computer& first) {
+/// All members that it lists must run, be empty, and list the same.
+bool Cluster::found_with(Computer& first) {
     if (first.member() == nullptr || first.log()->order) {
-        return;
+        return false;
     }
     const Settings listed = first.member()->read.settings.below("members");
     Order order;
@@ -21,7 +21,7 @@ void Cluster::found_with(Computer& first) {
         Computer& host = computer(listed.text(id));
         if (member_on(host) != std::stoi(id) || host.log()->order ||
             !host.member()->read.settings.below("members").differences(listed).empty()) {
-            return;
+            return false;
         }
         order.seats[std::stoi(id)] = {listed.text(id), true, host.log()->disk};
     }
@@ -33,6 +33,7 @@ void Cluster::found_with(Computer& first) {
     }
     run_.note("the members found " + order.histories.back());
     orders.push_back(std::move(order));
+    return true;
 }
 
 /// An empty member passes through the first history, in which its log does not name it.
@@ -94,10 +95,8 @@ void Cluster::back_up(Computer& machine) {
 
 void Cluster::pass_moment() {
     run_.pass_moment();
-    // A member's list may name a computer for the first time.
-    for (std::size_t at = 0; at < computers.size(); ++at) {
-        computers[at].systemd.start_failed_units();
-        found_with(computers[at]);
+    for (Computer& each : computers) {
+        each.systemd.start_failed_units();
     }
     notice_ends();
     for (std::size_t index = 0; index < orders.size(); ++index) {
@@ -139,6 +138,11 @@ Result<Order> Cluster::changed_by(const Step& step, Order order) {
 }
 
 Status Cluster::command(Computer& host, const Step& step) {
+    if (step.kind == Step::Kind::kFound) {
+        run_.count("founded_by_deploy");
+        return found_with(host) ? Status(Done{})
+                                : fail(ErrorCode::kGeneric, "a member is missing or has a log");
+    }
     Order* const order = order_heard_by(host);
     if (order == nullptr) {
         return fail(ErrorCode::kGeneric, "no leader answers");

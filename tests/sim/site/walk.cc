@@ -48,6 +48,9 @@ sim::RunResult Walk::run() && {
     if (!run_.has_failed()) {
         converge();
     }
+    if (!run_.has_failed() && run_.chance(0.25)) {
+        deploy_without_disks();
+    }
     return run_.result();
 }
 

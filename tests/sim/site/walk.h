@@ -48,6 +48,7 @@ class Walk {
     void take_away(Computer& computer);
     void damage(Computer& computer);
     void lose_disk();
+    void deploy_without_disks();
     void end_faults();
 
     const bool has_zones_;

@@ -64,6 +64,21 @@ void Walk::lose_disk() {
     }
 }
 
+/// The model of the cluster fails the run if a second one is founded.
+void Walk::deploy_without_disks() {
+    run_.count("all_disks_lost");
+    run_.note("! no member's disk is mounted");
+    for (Computer& computer : cluster_.computers) {
+        computer.cut_power();
+        computer.disk.erase(kLogDir);
+        computer.switch_on();
+    }
+    if (run_.chance(0.5)) {
+        return lose_folder();
+    }
+    draw_deploy(desk_);
+}
+
 void Walk::draw_fault() {
     if (cluster_.computers.empty()) {
         return;

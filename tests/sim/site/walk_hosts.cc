@@ -65,8 +65,15 @@ void Walk::draw_removal() {
     }
 }
 
-/// These are the operator's `fulmar cluster add`, `promote` and `replace`, and `fulmar sequencer switch`.
+/// These are the operator's `fulmar cluster found`, `add`, `promote` and `replace`, and `fulmar sequencer
+/// switch`.
 void Walk::give_commands() {
+    // A member's list may name a computer for the first time.
+    for (std::size_t at = 0; at < cluster_.computers.size() && cluster_.orders.empty(); ++at) {
+        if (!desk_.folder.has(kUnfoundedFile) && cluster_.found_with(cluster_.computers[at])) {
+            run_.count("founded_by_hand");
+        }
+    }
     Order* const order = cluster_.serving();
     if (order == nullptr || order != &cluster_.orders.back()) {
         return;

@@ -189,7 +189,14 @@ class Sequencer(SequencerBackupTest):
         late = self.backup('--once')
         self.assertEqual(late.wait(), 1, late.output())
         self.assertIn(f'purged index {end["index"] + 1} to', late.stdout)
-        self.assertIn('gap: the backup lacks', run([FULMAR, 'backup', 'verify', self.saved]).stdout)
+        verified = run([FULMAR, 'backup', 'verify', self.saved, '--json'])
+        verdict = json_lines(verified.stdout)[0]
+        self.assertEqual((verified.returncode, verdict['ok'], verdict['gaps']), (1, False, 1), verified.output())
+        self.assertIn('the backup has a gap', verdict['damage'][-1]['text'])
+
+        def has_trouble():
+            return 'backup_gap' in [each['name'] for each in self.leader.status()['troubles']]
+        await_that(has_trouble, 'the trouble')
         running = self.backup()
         self.snapshots()
         self.await_claim(lambda: self.send(10))
@@ -204,6 +211,7 @@ class Sequencer(SequencerBackupTest):
             self.assert_refused(run([FULMAR, *prune, '--yes']), 1, 'runs as user 1')
             os.chown(self.saved / 'backup.lock', 0, -1)
         self.assertFalse(any((self.saved / name).exists() for name in self.ask(*prune, '--yes')['names']))
+        await_that(lambda: not has_trouble(), 'the end of the trouble')
         self.send(10)
         self.assertEqual(running.stop(), 0, running.output())
         self.assert_sound()
@@ -390,7 +398,9 @@ class Stored(BackupTest):
         stored = json.loads((GOLDEN / 'list.json').read_text(encoding='utf-8'))
         listed = self.listed()
         self.assertEqual({key: listed[key] for key in stored}, stored)
-        self.assertTrue(self.ask('backup', 'verify', self.saved, '--head', stored['head'])['ok'])
+        verdict = json_lines(run([FULMAR, 'backup', 'verify', self.saved, '--head', stored['head'], '--json']).stdout)[0]
+        self.assertEqual(verdict['confirmed_until'], verdict['last_manifest'])
+        self.assertEqual(['has a gap' in each['text'] for each in verdict['damage']], [True])
         self.ask('backup', 'restore', self.saved, '--to', 'end', '--member', f'0={self.scratch}/restored')
 
 

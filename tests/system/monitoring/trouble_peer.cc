@@ -99,6 +99,7 @@ Values symptoms_of(Kind kind) {
         case Kind::kClaimLost: return {{order::kClaimState, 3}};
         case Kind::kLogFull: return {{order::kClaimState, 4}};
         case Kind::kBackupSilent: return {{member::kBackupSilence, seconds(70).ns}};
+        case Kind::kBackupGap: return {{member::kBackupGaps, 1}};
         case Kind::kSnapshotsUnusable: return {{order::kSnapshotsState, 2}};
         case Kind::kSnapshotsFailing: return {{order::kSnapshotsState, 1}};
         case Kind::kSnapshotsDisputed: return {{order::kSnapshotsState, 3}};

@@ -1,7 +1,7 @@
 """`deploy` compares a site with its machines, and changes what differs. site_life.py does that to a cluster that serves."""
 import shutil
 
-from harness import await_that, main, run
+from harness import FULMAR, await_that, main, run
 from harness.machines import Machines, write_script
 from harness.site_rig import HOSTS, MEMBER, SMALL_MEMBER, SiteRig, add_settings, files_in, replace_in
 
@@ -163,6 +163,21 @@ class Deploying(SiteRig):
         self.assert_fails(self.try_deploy(), 'term length of 1048576')
         drop_in.write_text('[Service]\nEnvironment=FULMAR_NODE_LOG_TERM_LENGTH=1m\n')
         self.deploy()
+
+    def test_only_the_first_deploy_founds_the_cluster(self):
+        self.make(HOSTS, are_real=True)
+        add_settings(self.site, SMALL_MEMBER)
+        fresh_copy = shutil.copytree(self.site, self.top / 'copy')
+        with self.machines.away(HOSTS[2]):
+            self.assertNotIn('found the cluster', self.try_deploy().stdout)
+        self.assertIn('found the cluster', self.deploy())
+        self.machines.succeed(FULMAR, 'status', '--cluster', self.site, '--wait', '--timeout', 30)
+        for machine in self.machines:
+            machine.shell(f'systemctl stop {MEMBER} && rm -r /var/lib/fulmar/fulmar-node-prod/log')
+        self.assertRegex(self.deploy(), 'disks are mounted.*fulmar cluster found')
+        self.assertNotIn('found the cluster', self.try_deploy(site=fresh_copy).stdout)
+        self.assertIn('is mounted', self.machines.attempt(FULMAR, 'status', '--cluster', self.site).stdout)
+        self.machines.succeed(FULMAR, 'cluster', 'found', '--cluster', self.site, '--timeout', 60)
 
     def test_a_moved_gateway_leaves_its_former_machine(self):
         self.make([HOST], others=['one', 'two'])

@@ -42,6 +42,7 @@ class ClusterScene {
           hosts_(static_cast<std::size_t>(members + spare)),
           make_service_(std::move(make_service)) {
         options.durability = durability;
+        options.may_found = true;
         options.log_term_length = 64 * 1024;
         options.segment_length = 256 * 1024;
         for (int id = 0; id < members; ++id) {

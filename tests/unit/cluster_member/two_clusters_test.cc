@@ -98,6 +98,30 @@ struct SplitScene : ClusterScene {
     }
 };
 
+/// It has three members with the default of `may-found`, which do not run yet.
+struct UnfoundedScene : ClusterScene {
+    UnfoundedScene() : ClusterScene(0, raft::Durability::kQuorum, {}, 3) {
+        turn_time = milliseconds(1);
+        options.may_found = MemberOptions().may_found;
+        options.members = {address_of(0), address_of(1), address_of(2)};
+    }
+    Status found(int id) { return member(id).operators().on_verb(OperatorVerb::kFound, id); }
+    bool is_whole() {
+        return serving() != raft::kNobody && member(serving()).health().failures_bearable == 1;
+    }
+    void restart(const std::vector<int>& ids, const std::vector<int>& without_disks) {
+        for (const int id : ids) {
+            cut_power(id);
+        }
+        for (const int id : without_disks) {
+            empty_disk(id);
+        }
+        for (const int id : ids) {
+            start(id);
+        }
+    }
+};
+
 }  // namespace
 
 TEST_CASE("two clusters: the first member of a grown cluster founds none after it has lost its disk") {
@@ -147,6 +171,49 @@ TEST_CASE("two clusters: a member that may not found one gives no vote to those 
     scene.start(1);
     scene.run(seconds(1));
     CHECK(scene.serving() == raft::kNobody);
+}
+
+TEST_CASE("founding: it needs a command and all members, and happens once") {
+    UnfoundedScene scene;
+    scene.start(0);
+    scene.start(1);
+    scene.run(seconds(1));
+    CHECK(scene.found(0).error().code == ErrorCode::kResourceTemporarilyUnavailable);
+    scene.start(2);
+    scene.run(seconds(1));
+    REQUIRE(scene.serving() == raft::kNobody);
+    REQUIRE(scene.found(2));
+    scene.await([&] { return scene.is_whole(); });
+    CHECK(scene.found(0).error().code == ErrorCode::kGeneric);
+
+    scene.restart({0, 1, 2}, {0, 1});
+    scene.run(seconds(1));
+    CHECK(scene.member(2).health().needs_recovery);
+    CHECK(scene.found(0).error().message.starts_with("member 2 has a cluster's log"));
+    scene.restart({2}, {2});
+    scene.run(seconds(1));
+    CHECK(scene.serving() == raft::kNobody);
+}
+
+TEST_CASE("founding: whenever a power cut interrupts it, the command given again is enough") {
+    for (const std::vector<int>& victims : {std::vector{2}, std::vector{0, 1, 2}}) {
+        for (int turns = 0; turns < 14; ++turns) {
+            CAPTURE(turns);
+            UnfoundedScene scene;
+            scene.sync_time = milliseconds(1);
+            for (const int id : {0, 1, 2}) {
+                scene.start(id);
+            }
+            scene.await([&] { return scene.found(0).has_value(); });
+            scene.await([&] { return scene.member(0).consensus().term() > 0; });
+            scene.run(scene.turn_time * turns);
+            scene.restart(victims, {});
+            scene.await([&] {
+                const bool is_given = scene.found(0) || scene.found(1) || scene.found(2);
+                return !is_given && scene.is_whole();
+            });
+        }
+    }
 }
 
 TEST_CASE("two clusters: the old quorum suspends itself after a recovery, until it is resumed for good") {

@@ -267,6 +267,10 @@ class Deployment {
 
     /// The folder has a generation before any machine does.
     Result<bool> take(const Planned& planned, bool commits) {
+        if (planned.step.kind == Step::Kind::kFound) {
+            wishes_.end_unfounded(now_);
+            now_.progress.is_founding = true;
+        }
         FULMAR_TRY_VOID(commits && planned.step.kind != Step::Kind::kCheck && is_anyone_there()
                             ? wishes_.commit(now_)
                             : Done{});
@@ -276,7 +280,10 @@ class Deployment {
             fleet_.tell(planned.machine, planned.text);
             waiting_since_ = Instant::never();
         }
-        if (repeats == 2 && planned.step.is_command()) {
+        if (repeats == 2 && planned.step.kind == Step::Kind::kFound) {
+            fleet_.tell(
+                "", "waiting, because a new cluster needs all voters: check that they reach each other");
+        } else if (repeats == 2 && planned.step.is_command()) {
             fleet_.tell(
                 "", fmt::format(
                         "waiting, because the leader has not done that yet: check that it reaches member {}",
@@ -333,7 +340,8 @@ class Deployment {
         const bool is_of_cluster = planned.step.service.kind == Service::Kind::kMember ||
                                    planned.step.service.kind == Service::Kind::kReplica;
         if (planned.step.is_command()) {
-            ending_ = pause(kCommandsRetry) || !ending_.empty() ? ending_ : text;
+            const Duration longest = planned.step.kind == Step::Kind::kFound ? kLongestWait : kCommandsRetry;
+            ending_ = pause(longest) || !ending_.empty() ? ending_ : text;
         } else if (is_of_cluster && planned.step.kind == Step::Kind::kCheck &&
                    error.code != ErrorCode::kStorageSpace) {
             report_.rest.refusals.push_back(fmt::format("{}: {}", planned.machine, error.message));

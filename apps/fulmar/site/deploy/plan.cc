@@ -41,6 +41,7 @@ class Planner {
             [this](const Target& target, const Service& member) { put(target, member); });
         each_service(Service::Kind::kMember,
             [&](const Target& target, const Service& member) { run_member(target, member, is_steady); });
+        found_cluster();
         for (const Awaited& awaited : now_.progress.awaited) {
             wait_once_started(awaited);
         }
@@ -256,6 +257,32 @@ class Planner {
             std::ranges::any_of(now_.targets, has_backup) &&
             std::ranges::none_of(now_.targets, is_silent_host)) {
             starting->awaits.emplace_back();
+        }
+    }
+
+    /// Members whose disks are not mounted are empty too, so only the folder can tell that the cluster is
+    /// new.
+    void found_cluster() {
+        const Target* first = nullptr;
+        for (const Part& part : now_.wanted.parts) {
+            if (part.member && !part.is_learner) {
+                const Target* const host = now_.target_of(*part.member);
+                if (host == nullptr || !host->found().member.is_empty.value_or(false)) {
+                    return;
+                }
+                first = first != nullptr ? first : host;
+            }
+        }
+        if (first == nullptr || !now_.wanted.is_whole_site || now_.wanted.copies || now_.wanted.restore) {
+            return;
+        }
+        if (now_.wanted.is_unfounded || now_.progress.is_founding) {
+            plan_.add(now_, *first, Step::Kind::kFound, "found the cluster",
+                now_.host_on(*first)->services.front().with_only({}));
+        } else {
+            plan_.notes.emplace_back(
+                "no voter has a log: check that their disks are mounted, or restore a backup; only for a new cluster, "
+                "run `fulmar cluster found` with this folder as --cluster, and see \"Found a new cluster\" in CHANGELOG.md");
         }
     }
 

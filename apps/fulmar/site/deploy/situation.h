@@ -40,7 +40,8 @@ struct Wanted {
     std::optional<Copies> copies{};
     /// It is false for a subfolder that is installed alone, which says nothing of the others.
     bool is_whole_site = true;
-    Words undenied{};  ///< the removed hosts whose certificates still work
+    Words undenied{};           ///< the removed hosts whose certificates still work
+    bool is_unfounded = false;  ///< See kUnfoundedFile.
 
     [[nodiscard]] const Part* part(const std::string& name) const;
     /// Returns whether the hosts are to run that build's application, but only other versions of it.
@@ -85,6 +86,7 @@ struct Progress {
     std::set<std::pair<std::string, std::string>> checked;
     std::set<std::pair<std::string, std::string>> started;
     std::vector<Awaited> awaited;
+    bool is_founding = false;  ///< This deploy has removed kUnfoundedFile.
 };
 
 struct Situation {

@@ -44,6 +44,7 @@ struct Step {
         kAddMember,  ///< at the address `name`
         kReplaceMember,
         kRemoveMember,
+        kFound,
     };
 
     Kind kind = Kind::kDeny;

@@ -100,6 +100,8 @@ struct MemberFacts {
     bool is_ready = false;
     bool leads = false;
     bool knows_leader = false;
+    /// Whether its log is empty. It is not known unless the member runs, and has 0.6.0 or later.
+    std::optional<bool> is_empty{};
 };
 
 /// A dry run proposes this `log-mtu` for a new site whose paths all take it.

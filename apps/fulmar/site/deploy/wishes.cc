@@ -79,6 +79,7 @@ Status Wishes::read(Situation& now) {
     Description& site = site_->description();
     wanted = {
         site.name, site_->generations(), site_->denials(), {}, {}, site.restore, std::move(wanted.copies)};
+    wanted.is_unfounded = folder_.has(kUnfoundedFile);
     for (const std::string& name : site.parts()) {
         FULMAR_TRY(part, read_part(folder_, name + "/"));
         if (part.name != name || part.cluster != site.name) {
@@ -203,6 +204,24 @@ Result<bool> Wishes::learn_membership(const Situation& now) {
     return has_changed;
 }
 
+/// A member that this folder has not installed may be one of a cluster that was founded without it.
+void Wishes::learn_founding(Situation& now) {
+    const auto may_have_served = [&](const Target& each) {
+        const Part* const host = each.answers() ? now.host_on(each) : nullptr;
+        return host != nullptr &&
+               (!each.found().member.is_empty.value_or(true) || each.found().member.knows_leader ||
+                   (each.found().member_id && !folder_.has(host->name + kDeployedFile)));
+    };
+    if (now.wanted.is_unfounded && (now.wanted.copies || std::ranges::any_of(now.targets, may_have_served))) {
+        end_unfounded(now);
+    }
+}
+
+void Wishes::end_unfounded(Situation& now) {
+    folder_.remove(kUnfoundedFile);
+    now.wanted.is_unfounded = false;
+}
+
 /// The released scripts stay until no machine would need them.
 Result<bool> Wishes::take_over(const Situation& now) {
     if (!has_released_scripts(folder_)) {
@@ -227,6 +246,7 @@ Status Wishes::learn(Situation& now) {
             }
         }
     }
+    learn_founding(now);
     FULMAR_TRY(has_denials, learn_denials(now));
     const auto is_newer = [&](const Target& each) {
         return each.answers() && now.host_on(each) != nullptr && !has_spoken(now, each);

@@ -17,6 +17,8 @@ class Wishes {
     /// Takes in what the machines know better: denials, the membership, and what is superseded.
     [[nodiscard]] Status learn(Situation& now);
     [[nodiscard]] Status note_restore(Situation& now, const std::optional<Restore>& restore);
+    /// After the next commit, no deploy founds a cluster.
+    void end_unfounded(Situation& now);
     /// Call it before a machine changes.
     [[nodiscard]] Status commit(const Situation& now);
     /// Notes which subfolders, machines and steps of a rotation are done.
@@ -33,6 +35,7 @@ class Wishes {
     void drop_copies();
     [[nodiscard]] Result<bool> learn_denials(Situation& now);
     [[nodiscard]] Result<bool> learn_membership(const Situation& now);
+    void learn_founding(Situation& now);
     [[nodiscard]] Result<bool> take_over(const Situation& now);
 
     Site* site_ = nullptr;

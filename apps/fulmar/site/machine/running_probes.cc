@@ -12,6 +12,7 @@
 #include "apps/fulmar/site/machine/program_run.h"
 #include "apps/watch/driver_view.h"
 #include "apps/watch/monitor.h"
+#include "cluster_member/member_counters.h"
 #include "drivers/secure_dir/secure_folder.h"
 #include "health/link_facts.h"
 #include "health/path_troubles.h"
@@ -87,17 +88,23 @@ MemberFacts facts_of_member(const Service& member) {
         if (own.id && !own.silence) {
             return {.is_ready = metrics::why_member_is_not_ready(look).empty(),
                 .leads = own.leads(),
-                .knows_leader = own.leads() || own.health.has_leader};
+                .knows_leader = own.leads() || own.health.has_leader,
+                .is_empty = !own.own.is_set(cluster::counter_type::kLogWritten)};
         }
     }
-    return {};
+    return {.is_empty = true};  // A member that has just started has no counters yet.
 }
 
 Status give_command(const Step& step) {
     const bool adds = step.kind == Step::Kind::kAddMember;
-    const char* const verb = adds ? "add" : step.kind == Step::Kind::kReplaceMember ? "replace" : "remove";
+    const bool founds = step.kind == Step::Kind::kFound;
+    const char* const verb = adds                                      ? "add"
+                             : founds                                  ? "found"
+                             : step.kind == Step::Kind::kReplaceMember ? "replace"
+                                                                       : "remove";
     Words words{own_program(), "cluster", verb, "--dir", step.service.driver_dir, "--timeout",
-        std::to_string(kToolTimeout_s), std::to_string(step.member)};
+        std::to_string(kToolTimeout_s)};
+    words.insert(words.end(), founds ? 0 : 1, std::to_string(step.member));
     words.insert(words.end(), adds ? 1 : 0, step.name);
     // The tool needs a moment more to say why it gives up.
     const ProgramEnd end = run_program({std::move(words), {"FULMAR_CLUSTER="}, seconds(kToolTimeout_s + 2)});

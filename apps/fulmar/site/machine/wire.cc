@@ -52,7 +52,7 @@ FULMAR_WIRE_FIELDS(LogFacts, has_files, histories, member, voters, term, active_
 FULMAR_WIRE_FIELDS(UnitState, is_running, is_enabled, is_outdated, process, fingerprint)
 FULMAR_WIRE_FIELDS(Readiness, obstacles, advice, needs_root)
 FULMAR_WIRE_FIELDS(ServiceFacts, state, started, installed, digests, readiness, rejection)
-FULMAR_WIRE_FIELDS(MemberFacts, is_ready, leads, knows_leader)
+FULMAR_WIRE_FIELDS(MemberFacts, is_ready, leads, knows_leader, is_empty)
 FULMAR_WIRE_FIELDS(Survey, identity, programs_folder, package_units, generations, units, running, member_id,
     member_address, member, denied_anywhere, denied_everywhere, services, addresses, backup_history, log,
     cluster, passes_long_frames, loses_long_frames_to, has_selinux)
