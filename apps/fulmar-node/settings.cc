@@ -107,6 +107,16 @@ struct AppVersion {
     [[nodiscard]] std::string limits() const { return {}; }
 };
 
+struct EmptySnapshots : config::Switch {
+    [[nodiscard]] Result<bool> parse(std::string_view text) const {
+        if (text == "auto") {
+            return fail(ErrorCode::kGeneric,
+                R"(must be true or false; see "Write state into each snapshot of a cluster's service" in CHANGELOG.md)");
+        }
+        return Switch::parse(text);
+    }
+};
+
 constexpr std::array kDurabilityWords{Word<Durability>{raft::kDurabilityNames[0], Durability{0}},
     Word<Durability>{raft::kDurabilityNames[1], Durability{1}},
     Word<Durability>{raft::kDurabilityNames[2], Durability{2}}};
@@ -405,10 +415,8 @@ void add_container(SettingTable& table, NodeOptions& o) {
         "The appVersion of the terms that this member leads, for the service aeron. Its first number must be the same on all members");
     table.add({"container.archive-stream"}, o.container.archive_stream_id, Count{},
         "The IPC stream on which the Java container asks for its archive, whose part the member plays");
-    table.add({"container.empty-snapshots"}, o.container.empty_snapshots,
-        config::Maybe<config::Switch>{{}, "auto"},
-        "Whether a snapshot to which the service aeron writes nothing may replace the log: true for a service without state, and "
-        "false for any other. With auto, a commanded one counts, and the others do once the log has 16 GiB or a disk runs short");
+    table.add({"container.empty-snapshots"}, o.container.empty_snapshots, EmptySnapshots{},
+        "The service aeron has no state, so a snapshot to which it writes nothing may replace the log");
     table.add({"container.slowest-client"}, o.container.slowest_client,
         config::Maybe<config::Bytes>{{.min = 10'000}, "auto"},
         "The service aeron waits for a client that reads at least so many bytes a second. A slower one loses its session. "

@@ -215,19 +215,13 @@ Result<std::int32_t> member_meant(
     return lost.front();
 }
 
-/// Returns what an operator should know after a change of members or a snapshot, as the rest of a line.
+/// Returns what an operator should know after a change of members, as the rest of a line.
 std::string warnings_after(MemberLine& line, OperatorVerb verb, bool is_finished) {
     std::string text;
     if (is_finished && changes_members(verb)) {
         const auto status = line.status();
         const auto even = status ? cluster::even_voters(health_in(*status).voters) : std::nullopt;
         text = even ? "; " + words_for(*even).text : "";
-    }
-    if (is_finished && verb == OperatorVerb::kSnapshot) {
-        const auto status = line.status();
-        const health::Troubles troubles = status ? troubles_in(*status) : health::Troubles();
-        const auto empty = std::ranges::find(troubles, health::Kind::kSnapshotEmpty, &health::Trouble::kind);
-        text = empty != troubles.end() ? "; warning: " + words_for(*empty).text : "";
     }
     if (verb == OperatorVerb::kRemove) {
         text +=

@@ -76,9 +76,13 @@ Result<std::unique_ptr<ClusterService>> make_service(const std::string& name) {
     return service;
 }
 
+bool is_shared_object(const std::string& name) {
+    return name.find('/') < name.find('?');
+}
+
 Status check_service(const std::string& name) {
     const std::string which = name.substr(0, name.find('?'));
-    if (which.find('/') == std::string::npos) {
+    if (!is_shared_object(name)) {
         const auto service = make_service(name);
         return service ? Status(Done{}) : Unexpected{service.error()};
     }

@@ -21,4 +21,7 @@ namespace fulmar::drivers {
 /// Returns the names that members compare. An object's folder and its settings may differ between them.
 [[nodiscard]] std::vector<std::string> names_of(const std::vector<std::string>& services);
 
+/// Returns false for a built-in service.
+[[nodiscard]] bool is_shared_object(const std::string& name);
+
 }  // namespace fulmar::drivers

@@ -128,6 +128,8 @@ enum class Plant : int {
     kMovedTimerStays,   ///< a timer that was moved before it fired outlives its event on a slow member
     kLateEventCancels,  ///< the event of a timer that was moved meanwhile cancels the new one on a follower
     kReplayToldEarly,   ///< a replay is answered before its stream has the whole snapshot
+    kEmptySnapshotCounts,  ///< a snapshot to which the service wrote nothing replaces the log
+    kSlowDisksNotAwaited,  ///< an election lasts no longer than its timeout, however slow the disks are
     // pauses
     kDesertedImageStays,  ///< an image without subscribers keeps a new one away for a second
     kLeavesSilentLeader,  ///< a follower leaves the live log after any silence

@@ -37,9 +37,6 @@ struct ClusterActionRequest
 /// are passed over by releases that do not know them.
 struct BridgeSchema : sbe::Schema<"fulmar.cluster.bridge", 7183, 1> {};
 
-/// It follows the ClusterActionRequest of a snapshot that a user has asked for.
-struct SnapshotCommanded : sbe::Message<BridgeSchema, "SnapshotCommanded", 7> {};
-
 /// The first message of a new leader. logPosition: behind this message; termBaseLogPosition: where the term
 /// began. logSessionId: of the stream that carries the log in this term. appVersion: the service's own
 /// version.

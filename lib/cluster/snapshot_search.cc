@@ -15,8 +15,10 @@ namespace {
 
 constexpr std::string_view kUnfinishedPrefix = "state-";
 
+/// 0.5.0 has kept its last failed snapshot as `state.spare`.
 bool is_unfinished(std::string_view name) {
-    return name.starts_with(kUnfinishedPrefix) && name.ends_with(archive::kUnfinishedSuffix);
+    return name == "state.spare" ||
+           (name.starts_with(kUnfinishedPrefix) && name.ends_with(archive::kUnfinishedSuffix));
 }
 
 }  // namespace

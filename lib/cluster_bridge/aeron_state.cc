@@ -202,7 +202,7 @@ bool AeronState::take_snapshot(SnapshotWriter& writer, std::size_t /*bytes_wante
     if (blocks_stored_ == frames_.blocks().size()) {
         return owed_.write_next(writer) == 0;
     }
-    frames_.store(blocks_stored_++, facts_.time_unit, true, writer);
+    frames_.store(blocks_stored_++, facts_.time_unit, writer);
     return false;
 }
 

@@ -11,8 +11,8 @@ namespace fulmar::bridge {
 namespace {
 
 constexpr Duration kLongHold = seconds(5);
-/// The shortest term that takes the longest frame as a message.
-constexpr std::int32_t kAnswerTermMin = 512 * 1024;
+constexpr std::int32_t kAnswerWindowMin = 256 * 1024;
+constexpr std::int32_t kAnswersPerTerm = 8;
 /// By default the service waits for a client that reads so many bytes a second.
 constexpr std::int64_t kSlowestOfSeveral = 8 << 20;
 constexpr std::int64_t kSlowestAlone = 1'000'000;
@@ -20,14 +20,17 @@ constexpr std::int64_t kSlowestAlone = 1'000'000;
 }  // namespace
 
 /// The container shares this stream. Otherwise it would make a new one whenever it has had no session. Many
-/// services give up at back pressure, which a sparse stream has early. A claim beyond the MTU would throw on
-/// the leader alone.
+/// services give up at back pressure, which a sparse stream has early. A claim beyond the MTU, or an answer
+/// beyond an eighth of the term, would throw on the leader alone.
 Result<bool> AnswerRelay::open() {
     Client& client = member_.client;
     if (request_ < 0) {
-        const std::string channel =
-            "aeron:ipc?sparse=false|mtu=" + std::to_string(config::kMtuMax) +
-            "|term-length=" + std::to_string(std::max(member_.options.log_term_length, kAnswerTermMin));
+        const std::int32_t term_length = options_.answer_max * kAnswersPerTerm;
+        const std::int32_t window =
+            std::clamp(member_.options.log_term_length / 2, kAnswerWindowMin, term_length / 2);
+        const std::string channel = "aeron:ipc?sparse=false|mtu=" + std::to_string(config::kMtuMax) +
+                                    "|term-length=" + std::to_string(term_length) +
+                                    "|pub-wnd=" + std::to_string(window);
         FULMAR_TRY(id, client.async_add_publication(channel, kAnswerStream));
         request_ = id;
     } else if (stream_ == nullptr) {

@@ -7,7 +7,6 @@
 #include "cluster/service_names.h"
 #include "cluster_bridge/answer_relay.h"
 #include "cluster_bridge/container_watch.h"
-#include "cluster_bridge/empty_snapshots.h"
 #include "cluster_bridge/inlet.h"
 #include "cluster_bridge/log_copy.h"
 #include "cluster_bridge/login_relay.h"
@@ -54,7 +53,7 @@ class Bridge final : public cluster::ExternalService {
         return {1 + static_cast<int>(member_.options.time_unit), term_record_};
     }
     [[nodiscard]] bool is_behind() const override {
-        return has_refused_ || owed_.has_backlog() || container_.is_silent() || empty_.has_lost_state();
+        return has_refused_ || owed_.has_backlog() || container_.is_silent();
     }
     void describe(cluster::MemberHealth& health) const override {
         health.container = container_.state();
@@ -64,14 +63,11 @@ class Bridge final : public cluster::ExternalService {
                                          health.container != cluster::ContainerState::kAbsent &&
                                          logins_.is_silent();
         health.are_logins_late = !health.is_authenticator_silent && logins_.has_been_late();
-        health.is_snapshot_empty = empty_.is_risky();
-        health.has_started_empty = empty_.has_started_empty();
         health.layer_state =
-            empty_.signs() | (container_.errors() > 0 ? cluster::kContainerHasThrown : 0) |
+            cluster::kJudgesEmptySnapshots | (container_.errors() > 0 ? cluster::kContainerHasThrown : 0) |
             (options_.relays_logins && logins_.is_absent() ? cluster::kAuthenticatorIsAbsent : 0);
     }
-    [[nodiscard]] cluster::SnapshotUse snapshot_use() const override;
-    [[nodiscard]] cluster::Emptiness emptiness() const override { return empty_.emptiness(); }
+    [[nodiscard]] std::optional<bool> stores_snapshot() const override;
 
     void on_message(const ClusterMessage& /*message*/, ClusterServiceContext& /*context*/) override {}
     void on_session_close(
@@ -110,7 +106,6 @@ class Bridge final : public cluster::ExternalService {
     void on(const sbe::Decoder<CloseSession>& close, Bytes rest);
     [[nodiscard]] std::string judge_snapshot(bool has_thrown);
     [[nodiscard]] Status watch_container();
-    void watch_disks();
     void check(const Status& status) { status_ = status_ ? status : status_; }
 
     [[nodiscard]] bool leads(raft::Term term) const {
@@ -150,7 +145,6 @@ class Bridge final : public cluster::ExternalService {
     LogCopy copy_{options_, member_};
     OwedEntries owed_;
     SnapshotFrames frames_;
-    EmptySnapshots empty_{options_.empty_snapshots};
     SnapshotArchive archive_{options_, member_.client, frames_};
 
     bool is_own_log_ = false;  // A snapshot or the log's first session has shown that.
@@ -164,11 +158,7 @@ class Bridge final : public cluster::ExternalService {
     Instant awaited_since_;
     cluster::SessionId closed_last_ = 0;
     std::size_t blocks_stored_ = 0;
-    bool is_commanded_ = false;
     std::string snapshot_failure_;
-    std::string_view why_spare_;
-    std::int64_t used_spare_ = -1;
-    Instant note_room_at_;
 };
 
 // ---- stages
@@ -188,7 +178,6 @@ Status Bridge::advance() {
         if (member_.state.position() > 0 && frames_.length() == 0) {
             return fail(ErrorCode::kGeneric, kOtherService);
         }
-        empty_.on_loaded(frames_.length() > 0 && !frames_.has_state());
         FULMAR_TRY(are_open, open_streams());
         stage_ = are_open ? Stage::kStarting : stage_;
     } else if (stage_ == Stage::kStarting) {
@@ -220,7 +209,6 @@ Result<int> Bridge::do_chores(Instant now) {
     const Stage before = stage_;
     FULMAR_TRY_VOID(status_);
     FULMAR_TRY_VOID(advance());
-    watch_disks();
     if (stage_ == Stage::kLoading) {
         return 0;
     }
@@ -250,23 +238,6 @@ Status Bridge::watch_container() {
                           : ": see its output, and set container.app-version to its own appVersion"));
     }
     return watched;
-}
-
-void Bridge::watch_disks() {
-    empty_.on_peers(member_.health.health().peers);
-    const cluster::SnapshotKeeper& keeper = member_.snapshots;
-    if (now_ >= note_room_at_ && keeper.log_room() != INT64_MAX) {
-        note_room_at_ = now_ + seconds(1);
-        empty_.note_room(keeper.log_room());
-    }
-    empty_.on_disk(keeper.log_for_backups().begin, keeper.coming_length(), keeper.log_room(),
-        member_.options.snapshot_interval);
-    if (std::exchange(used_spare_, keeper.used_spare()) != keeper.used_spare()) {
-        empty_.on_spare_used();
-    }
-    if (std::string notice = empty_.take_notice(); !notice.empty()) {
-        report(member_, std::move(notice));
-    }
 }
 
 int Bridge::poll(Instant now) {
@@ -353,7 +324,6 @@ bool Bridge::offer(Bytes entry, std::int64_t end) {
         }
         has_refused_ = is_snapshot || offered_term_end_ > 0;
         if (is_snapshot) {
-            is_commanded_ = record_after<cluster::SnapshotCommanded>(*action, entry).has_value();
             archive_.expect_recording(end);
             stage_ = Stage::kRecording;
         }
@@ -433,7 +403,6 @@ void Bridge::on(const sbe::Decoder<CloseSession>& close, Bytes /*rest*/) {
 
 /// Returns why the container's part must not be stored, or an empty text.
 std::string Bridge::judge_snapshot(bool has_thrown) {
-    why_spare_ = {};
     container_.search(*orders_, now_);
     if (has_thrown) {
         container_.on_snapshot_failed();
@@ -441,26 +410,18 @@ std::string Bridge::judge_snapshot(bool has_thrown) {
     if (std::string failure = archive_.end_recording(); !failure.empty()) {
         return failure;
     }
-    if (has_thrown) {
-        return "onTakeSnapshot of the Java service has failed: see the container's output";
-    }
-    const std::string_view refusal = empty_.judge(!frames_.has_state(), is_commanded_);
-    if (empty_.emptiness() == cluster::Emptiness::kNotYet) {
-        why_spare_ = refusal;
-        return {};
-    }
-    return std::string(refusal);
+    return has_thrown ? "onTakeSnapshot of the Java service has failed: see the container's output" : "";
 }
 
 /// A state after an exception must not replace one without.
-cluster::SnapshotUse Bridge::snapshot_use() const {
+std::optional<bool> Bridge::stores_snapshot() const {
     const bool has_thrown = container_.errors() > 0;
     const auto differs = [has_thrown](const cluster::PeerHealth& peer) {
         return peer.standing == cluster::Standing::kVoter &&
                ((peer.layer_state & cluster::kContainerHasThrown) != 0) != has_thrown;
     };
     const bool has_other = std::ranges::any_of(member_.health.health().peers, differs);
-    return {has_other ? std::optional(!has_thrown) : std::nullopt, why_spare_, !snapshot_failure_.empty()};
+    return has_other ? std::optional(!has_thrown) : std::nullopt;
 }
 
 bool Bridge::take_snapshot(SnapshotWriter& writer, std::size_t bytes_wanted) {
@@ -471,9 +432,7 @@ bool Bridge::take_snapshot(SnapshotWriter& writer, std::size_t bytes_wanted) {
         throw std::runtime_error(std::exchange(snapshot_failure_, {}));
     }
     if (blocks_stored_ < frames_.blocks().size()) {
-        // The next start must still see that state may have been lost.
-        frames_.store(
-            blocks_stored_++, member_.options.time_unit, is_commanded_ && !empty_.has_accepted(), writer);
+        frames_.store(blocks_stored_++, member_.options.time_unit, writer);
         return false;
     }
     for (std::size_t written = 0; written <= bytes_wanted;) {
@@ -488,7 +447,6 @@ bool Bridge::take_snapshot(SnapshotWriter& writer, std::size_t bytes_wanted) {
 
 Status Bridge::load_snapshot(Bytes record) {
     bool is_valid = false;
-    empty_.on_record(record);
     if (const auto head = sbe::Decoder<HeadRecord>::decode(record)) {
         // A wrong setting ends the member, and says nothing against the file.
         check(adopt(head->get<"timeUnit">()));
@@ -514,8 +472,9 @@ void install(cluster::MemberOptions& member, const Options& options) {
         services.settings.emplace_back(R"(authenticator = "ipc")");
     }
     member.services = services.text();
-    if (!options.empty_snapshots.value_or(false)) {
-        member.may_lack_state = options.empty_snapshots.has_value() ? lacks_state : may_lack_state;
+    if (!options.empty_snapshots) {
+        member.services_with_state = {0};
+        member.holds_state = holds_state;
     }
     member.make_external = [options](const cluster::LayerPorts& ports) {
         return std::make_unique<Bridge>(options, ports);

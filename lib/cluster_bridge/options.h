@@ -10,6 +10,7 @@
 
 #include "cluster/cluster_schema.h"
 #include "cluster_member/options.h"
+#include "wire/frame.h"
 
 namespace fulmar::bridge {
 
@@ -18,14 +19,15 @@ inline constexpr std::string_view kServiceName = "aeron";
 struct Options {
     std::int32_t app_version = 1;  ///< packed as in base/semantic_version.h
     std::int32_t archive_stream_id = 10;
-    /// Whether a snapshot counts to which the service has written nothing. Without a value, a commanded one
-    /// does, and an automatic one does when a member's log has become too long (EmptySnapshots).
-    std::optional<bool> empty_snapshots{};
+    /// Whether a snapshot counts to which the service has written nothing.
+    bool empty_snapshots = false;
     /// The service waits for a client that reads at least so fast. Without a value, AnswerRelay chooses.
     /// units: bytes a second
     std::optional<std::int64_t> slowest_client{};
     /// A program on the member's driver decides who gets a session (login_relay.h).
     bool relays_logins = false;
+    /// Aeron's own limit. A longer answer throws, and only on the leader.  units: bytes, with its header
+    std::int32_t answer_max = wire::kMessageLengthMax;
     /// A snapshot must fit into half of the longest term.  units: bytes, with the frames' headers
     std::int64_t snapshot_max = std::int64_t{512} << 20;
 };

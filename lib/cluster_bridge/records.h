@@ -36,8 +36,8 @@ struct MessageRecord : sbe::Message<BridgeSchema, "Message", 5, sbe::Field<"offs
 struct EndedRecord : sbe::Message<BridgeSchema, "Ended", 6, sbe::Field<"clusterSessionId", 1, std::int64_t>> {
 };
 
-// cluster::SnapshotCommanded has the id 7. It also follows the HeadRecord of a snapshot that counts even if
-// the service has written nothing.
+// The id 7 is taken. In 0.5.0 it follows the event and the HeadRecord of a snapshot that a user has asked
+// for.
 
 /// It follows a NewLeadershipTermEvent. appVersion: the one under which the term runs.
 struct TermRecord : sbe::Message<BridgeSchema, "Term", 8, sbe::Field<"appVersion", 1, std::int32_t>> {};

@@ -18,21 +18,12 @@ bool is_containers(Bytes message) {
 
 }  // namespace
 
-bool may_lack_state(Bytes record, bool so_far) {
-    if (const auto head = sbe::Decoder<HeadRecord>::decode(record)) {
-        return !record_after<cluster::SnapshotCommanded>(*head, record);
-    }
+bool holds_state(Bytes record) {
     const auto block = sbe::Decoder<FramesRecord>::decode(record);
-    if (!so_far || !block) {
-        return so_far;
-    }
     SnapshotFrames frames;
-    return frames.begin(config::kMtuMax) && frames.add(record.subspan(block->encoded_length())) &&
-           !frames.has_state();
-}
-
-bool lacks_state(Bytes record, bool so_far) {
-    return sbe::Decoder<HeadRecord>::decode(record) || may_lack_state(record, so_far);
+    // The load refuses malformed frames, and says why.
+    return block && frames.begin(config::kMtuMax) &&
+           (!frames.add(record.subspan(block->encoded_length())) || frames.has_state());
 }
 
 bool SnapshotFrames::begin(std::int32_t mtu) {
@@ -82,14 +73,12 @@ int SnapshotFrames::free_some() {
     return 1;
 }
 
-void SnapshotFrames::store(
-    std::size_t index, cluster::TimeUnit unit, bool is_commanded, SnapshotWriter& writer) const {
+void SnapshotFrames::store(std::size_t index, cluster::TimeUnit unit, SnapshotWriter& writer) const {
     if (index == 0) {
         const auto head = encoded<HeadRecord>([&](sbe::Encoder<HeadRecord>& to) {
             to.set<"timeUnit">(static_cast<std::uint8_t>(unit)).set<"mtu">(mtu_);
         });
-        const auto commanded = encoded<cluster::SnapshotCommanded>([](auto& /*to*/) {});
-        write_record(writer, head, is_commanded ? Bytes(commanded) : Bytes());
+        write_record(writer, head);
     }
     write_record(writer, encoded<FramesRecord>([](auto& /*to*/) {}), blocks_[index]);
 }

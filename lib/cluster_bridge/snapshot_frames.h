@@ -27,7 +27,7 @@ class SnapshotFrames {
     [[nodiscard]] bool publish(std::size_t index, ExclusivePublication& stream);
 
     /// Writes block number `index` into a member's snapshot, and the HeadRecord before the first one.
-    void store(std::size_t index, cluster::TimeUnit unit, bool is_commanded, SnapshotWriter& writer) const;
+    void store(std::size_t index, cluster::TimeUnit unit, SnapshotWriter& writer) const;
 
     [[nodiscard]] const std::deque<std::vector<std::byte>>& blocks() const { return blocks_; }
     [[nodiscard]] std::int64_t length() const { return length_; }
@@ -46,10 +46,7 @@ class SnapshotFrames {
     bool has_state_ = false;
 };
 
-/// This is MemberOptions::may_lack_state. Older releases stored snapshots to which a service had written
-/// nothing, although nobody had asked for them.
-[[nodiscard]] bool may_lack_state(Bytes record, bool so_far);
-/// The same, but it makes no exception for a commanded snapshot.
-[[nodiscard]] bool lacks_state(Bytes record, bool so_far);
+/// This is MemberOptions::holds_state.
+[[nodiscard]] bool holds_state(Bytes record);
 
 }  // namespace fulmar::bridge

@@ -98,11 +98,9 @@ void ClientService::on_opened(const SessionTable::Session& session, Instant now)
 }
 
 void ClientService::on_closed(const SessionTable::Opening& session, CloseReason why) {
+    sessions_.note_closed(session, why, state_.time_ns());
     if (leadership_.is_ours) {
         sessions_.close(session.id, why);
-    } else if (why == CloseReason::kServiceAction && !options_.layer.reads_log) {
-        // A sequencer's clients act on the reason's detail, which only the leader has had.
-        sessions_.note_closed(session, state_.time_ns());
     }
 }
 

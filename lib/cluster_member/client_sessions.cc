@@ -1,6 +1,7 @@
 #include "cluster_member/client_sessions.h"
 
 #include <algorithm>
+#include <ranges>
 #include <utility>
 
 #include "base/plant.h"
@@ -32,6 +33,8 @@ constexpr std::size_t kHurriedStreamsMax = 64;
 constexpr std::size_t kStalledBytesMax = 4 * Egress::kHeldMax;
 /// A change of leader rarely interrupts more closes, and each one costs the new leader a stream.
 constexpr std::size_t kClosedMax = 8;
+/// A member remembers so many ended sessions. The client of an older one waits for its own timeout.
+constexpr std::size_t kRememberedMax = 1024;
 /// By then a client has given its session up.
 constexpr Duration kClosedKeptFor = seconds(30);
 constexpr std::string_view kSlowClient =
@@ -259,10 +262,15 @@ void ClientSessions::close(SessionId id, CloseReason why) {
     if (is_uninformed) {
         open_stream(id);
     }
-    if (is_uninformed || (why != CloseReason::kClientAction && egress.is_connected())) {
-        const std::string& detail = found->second.detail;
-        dismiss(
-            id, std::move(found->second.egress), detail.empty() ? to_text(why) : std::string_view(detail));
+    const std::string_view detail = found->second.detail.empty() ? to_text(why) : found->second.detail;
+    const bool tells = is_uninformed || (why != CloseReason::kClientAction && egress.is_connected());
+    if (!closed_.empty() && closed_.back().opening.id == id) {
+        closed_.back().detail = detail;
+        closed_.back().is_owed = false;
+        closed_.back().quiet_until = tells ? next_check_ + options_.session_timeout / 10 : Instant{};
+    }
+    if (tells) {
+        dismiss(id, std::move(found->second.egress), detail);
     }
     sessions_.erase(found);
 }
@@ -282,21 +290,42 @@ void ClientSessions::dismiss(SessionId id, std::unique_ptr<Egress> egress, std::
     leaving_.push_front({std::move(egress), deadline, connects_until});
 }
 
-void ClientSessions::note_closed(const SessionTable::Opening& opening, std::int64_t time_ns) {
-    if (takes_second_stream(opening)) {
-        closed_.push_back({opening, time_ns});
+void ClientSessions::note_closed(
+    const SessionTable::Opening& opening, CloseReason why, std::int64_t time_ns) {
+    // A sequencer's clients act on the detail of a service's close, which only the leader has.
+    const bool is_of_service = why == CloseReason::kServiceAction;
+    if (why == CloseReason::kClientAction || (is_of_service && options_.layer.reads_log) ||
+        !takes_second_stream(opening)) {
+        return;
     }
-    if (closed_.size() > kClosedMax) {
+    closed_.push_back({opening, std::string(to_text(why)), time_ns, is_of_service});
+    if (closed_.size() > kRememberedMax) {
         closed_.pop_front();
     }
 }
 
 void ClientSessions::tell_closed(std::int64_t time_ns) {
-    for (const Closed& each : std::exchange(closed_, {})) {
-        if (time_ns - each.time_ns <= kClosedKeptFor.ns) {
-            dismiss(each.opening.id, stream_to(each.opening), to_text(CloseReason::kServiceAction));
+    std::size_t told = 0;
+    for (Closed& each : std::views::reverse(closed_)) {
+        if (std::exchange(each.is_owed, false) && time_ns - each.time_ns <= kClosedKeptFor.ns &&
+            told++ < kClosedMax) {
+            tell_end(each, next_check_);
         }
     }
+}
+
+void ClientSessions::on_unknown(SessionId id, const LinkPeer* peer, Instant now) {
+    const auto closed = std::ranges::find(closed_, id, [](const Closed& each) { return each.opening.id; });
+    if (closed != closed_.end() && now >= closed->quiet_until &&
+        (peer == nullptr ||
+            is_owner(options_, session_way(options_, closed->opening.response_channel).owner, *peer))) {
+        tell_end(*closed, now);
+    }
+}
+
+void ClientSessions::tell_end(Closed& closed, Instant now) {
+    closed.quiet_until = now + options_.session_timeout;  // So long the new stream tries to connect.
+    dismiss(closed.opening.id, stream_to(closed.opening), closed.detail);
 }
 
 void ClientSessions::tell_leader(SessionId id, Session& session) {

@@ -94,10 +94,12 @@ class ClientSessions {
     /// The log has opened it. `egress`: where this member was asked for it; else one is made.
     void open(const SessionTable::Session& session, std::unique_ptr<Egress> egress, Instant now);
     void close(SessionId id, CloseReason why);
-    /// The log has closed it while another member led, who may die before its client has heard of that.
-    void note_closed(const SessionTable::Opening& opening, std::int64_t time_ns);
-    /// A new leader tells those clients again. They would otherwise wait for their own timeouts.
+    /// The log has closed it, and its client may miss that. Every member calls it, the leader before close().
+    void note_closed(const SessionTable::Opening& opening, CloseReason why, std::int64_t time_ns);
+    /// A leader may die before a client has heard of a service's close. A new one tells those clients again.
     void tell_closed(std::int64_t time_ns);
+    /// A message names a session that is not open. If that has ended lately, its client hears so again.
+    void on_unknown(SessionId id, const LinkPeer* peer, Instant now);
     /// Null: there is none, or not here.
     [[nodiscard]] Session* find(SessionId id) {
         const auto found = sessions_.find(id);
@@ -190,7 +192,10 @@ class ClientSessions {
     };
     struct Closed {
         SessionTable::Opening opening;
+        std::string detail;
         std::int64_t time_ns = 0;
+        bool is_owed = false;   ///< The next tell_closed() tells its client.
+        Instant quiet_until{};  ///< Until then, the last closing event may still be on its way.
     };
 
     int work(Instant now);
@@ -207,6 +212,7 @@ class ClientSessions {
     }
     void tell_open(SessionId id, Session& session);
     void tell_leader(SessionId id, Session& session);
+    void tell_end(Closed& closed, Instant now);
     void dismiss(SessionId id, std::unique_ptr<Egress> egress, std::string_view detail);
     /// Returns whether nothing is left to do for it.
     [[nodiscard]] bool attend(SessionId id, Session& session);

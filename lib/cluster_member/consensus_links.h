@@ -102,8 +102,10 @@ class ConsensusLinks {
     /// sealed link, a stream's setup and a repair each take one or two round trips.
     [[nodiscard]] Duration patience_for(raft::MemberId member) const {
         const Link* link = find(member);
-        return link != nullptr ? link->round_trip * 8 : Duration{};
+        return link != nullptr ? link->round_trip * 8 + disk_patience_ : Duration{};
     }
+    /// A transfer also waits for its sender's disk, which is probably as slow as this member's.
+    void set_disk_patience(Duration patience) { disk_patience_ = patience; }
     /// Returns how many bytes the stream to this member would take now.
     [[nodiscard]] std::int64_t room(raft::MemberId to) const;
     /// Whether the member hears this one and answers, as far as either has asked.
@@ -159,6 +161,7 @@ class ConsensusLinks {
     /// Of members that have no address now. A link is made only once, since a second one would repeat its
     /// draws.
     std::map<raft::MemberId, std::unique_ptr<Link>> unused_;
+    Duration disk_patience_{};
 };
 
 }  // namespace fulmar::cluster

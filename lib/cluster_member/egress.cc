@@ -98,6 +98,12 @@ bool Egress::offer_too_long(std::span<const std::byte> head, std::size_t length)
     }
     trouble_ = std::string(session_detail::kTooLong) +
                explain_length(length, sbe::encoded_length<SessionMessageHeader>);
+    // A later message would hide the gap, so only the closing event follows. poll() removes the first one.
+    is_broken_ = !is_closing_;
+    while (waiting_.size() > (is_closing_ ? 2U : 1U)) {
+        waiting_bytes_ -= waiting_[1].message.size();
+        waiting_.erase(waiting_.begin() + 1);
+    }
     return true;
 }
 

@@ -5,9 +5,9 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <span>
 
-#include "cluster_member/container_signs.h"
 #include "cluster_member/outside_authenticator.h"
 #include "fulmar/cluster_service.h"
 #include "fulmar/time.h"
@@ -37,8 +37,9 @@ class ExternalService : public ClusterService {
     [[nodiscard]] virtual TermMark mark() const = 0;
     /// Clients' messages wait in their streams while this holds.
     [[nodiscard]] virtual bool is_behind() const = 0;
-    [[nodiscard]] virtual SnapshotUse snapshot_use() const = 0;
-    [[nodiscard]] virtual Emptiness emptiness() const = 0;
+    /// Returns whether the member stores its own snapshot, or else fetches another's. It is empty where the
+    /// member's role decides.
+    [[nodiscard]] virtual std::optional<bool> stores_snapshot() const = 0;
     /// Sets the facts about the container. Unless its state is kFine, the member does not campaign, and
     /// passes the lead on.
     virtual void describe(MemberHealth& health) const = 0;

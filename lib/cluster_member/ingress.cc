@@ -109,6 +109,13 @@ ClientSessions::Session* Ingress::sender(SessionId id, Right right) {
                                                                                                 : session;
 }
 
+ControlledAction Ingress::refuse_sender(SessionId id) {
+    if (leadership_.is_ours) {
+        sessions_.on_unknown(id, peer_, now_);
+    }
+    return refuse();
+}
+
 ControlledAction Ingress::back_pressure(ClientSessions::Session& session) {
     // A client that waits for a reply gives up on a silent leader. No command has the number 0, so it takes
     // this one only as a sign of life.
@@ -134,7 +141,7 @@ ControlledAction Ingress::on_session_message(std::span<const std::byte> message)
     // Aeron's header is shorter than a command's.
     const bool fits = payload.size() + sbe::encoded_length<SessionMessageHeader> <= log_.message_max();
     if (session == nullptr || (!fits && is_too_long(*session, payload))) {
-        return refuse();
+        return refuse_sender(id);
     }
     return may_append(*session) && log_.append_message(id, payload) ? take(*session)
                                                                     : back_pressure(*session);
@@ -149,7 +156,7 @@ ControlledAction Ingress::on_command(std::span<const std::byte> message) {
     const auto payload = message.subspan(command->encoded_length());
     ClientSessions::Session* session = sender(command->get<"clusterSessionId">(), Right::kWrite);
     if (session == nullptr || is_too_long(*session, payload)) {
-        return refuse();
+        return refuse_sender(command->get<"clusterSessionId">());
     }
     if (options_.make_external) [[unlikely]] {
         return refuse_request(*session);
@@ -181,7 +188,7 @@ ControlledAction Ingress::on_read(std::span<const std::byte> message) {
     const auto read = sbe::Decoder<Read>::decode(message);
     ClientSessions::Session* session = read ? sender(read->get<"clusterSessionId">()) : nullptr;
     if (session == nullptr) {
-        return refuse();
+        return read ? refuse_sender(read->get<"clusterSessionId">()) : refuse();
     }
     if (options_.make_external) {
         return refuse_request(*session);
@@ -222,7 +229,7 @@ bool Ingress::on_admin_request(const sbe::Decoder<AdminRequest>& request) {
         code = AdminResponseCode::kError;
         message = "Unknown request type";
     } else if (!log_.act_once({login_author(session->principal), "cluster snapshot"},
-                   [this] { return log_.append_commanded_snapshot(options_.make_external != nullptr); })) {
+                   [this] { return log_.append_action(ClusterAction::kSnapshot); })) {
         code = AdminResponseCode::kError;
         message = "The log takes nothing now: try again";
     }
@@ -253,6 +260,9 @@ void Ingress::on_other(std::span<const std::byte> message) {
                 session->heard = now_;
             } else if (!leadership_.is_ours) {
                 sought_until_ = now_ + kLately;
+            } else if (std::is_same_v<M, SessionKeepAlive> && !options_.layer.reads_log) {
+                // A gateway or a replica opens its next session by itself, and then learns what has happened.
+                sessions_.on_unknown(other.template get<"clusterSessionId">(), peer_, now_);
             }
             if (is_known && other.template get<"leadershipTermId">() < leadership_.term) {
                 sessions_.tell_again(*session);

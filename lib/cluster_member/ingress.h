@@ -74,6 +74,8 @@ class Ingress {
     /// The open session with this id, if this member leads and the message's peer may use it so. Null:
     /// refuse.
     [[nodiscard]] ClientSessions::Session* sender(SessionId id, Right right = Right::kSession);
+    /// Refuses a message, and tells its client if the session has ended.
+    [[nodiscard]] ControlledAction refuse_sender(SessionId id);
     /// A client that reads no answers gets no more of them to wait for.
     [[nodiscard]] bool may_append(const ClientSessions::Session& session) const {
         return !is_suspended_ && !log_.holds_clients() && session.egress->has_room();

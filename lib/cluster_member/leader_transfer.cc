@@ -10,7 +10,7 @@ namespace fulmar::cluster {
 namespace {
 
 bool has_unfit_container(const MemberOptions& options, std::uint8_t layer_state) {
-    return options.make_external && (layer_state & (kAuthenticatorIsAbsent | kHasLostState)) != 0;
+    return options.make_external && (layer_state & kAuthenticatorIsAbsent) != 0;
 }
 
 }  // namespace

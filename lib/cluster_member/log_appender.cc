@@ -88,8 +88,8 @@ bool LogAppender::append_new_term(
     }));
 }
 
-bool LogAppender::append_action(ClusterAction action, std::span<const std::byte> record) {
-    const std::size_t length = sbe::encoded_length<ClusterActionRequest> + record.size();
+bool LogAppender::append_action(ClusterAction action) {
+    const std::size_t length = sbe::encoded_length<ClusterActionRequest>;
     return takes() && is_taken(client::offer_again([&] {
         sbe::Encoder<ClusterActionRequest> event(buffer_);
         event.set<"leadershipTermId">(term_)
@@ -97,14 +97,8 @@ bool LogAppender::append_action(ClusterAction action, std::span<const std::byte>
             .set<"timestamp">(time_ns_)
             .set<"action">(action)
             .set<"flags">(0);
-        return publication_->offer(std::array<std::span<const std::byte>, 2>{*event.finish(), record});
+        return publication_->offer(*event.finish());
     }));
-}
-
-bool LogAppender::append_commanded_snapshot(bool has_container) {
-    std::array<std::byte, sbe::encoded_length<SnapshotCommanded>> record{};
-    const auto bytes = sbe::Encoder<SnapshotCommanded>(record).finish();
-    return append_action(ClusterAction::kSnapshot, bytes->first(has_container ? bytes->size() : 0));
 }
 
 bool LogAppender::append_history(Level level, const HistoryId& id, BranchCause cause) {

@@ -80,9 +80,7 @@ class LogAppender {
     [[nodiscard]] bool append_new_term(raft::MemberId leader, std::int64_t base, std::int32_t mark = 0,
         std::span<const std::byte> record = {});
     [[nodiscard]] bool append_membership(const raft::Membership& membership);
-    [[nodiscard]] bool append_action(ClusterAction action, std::span<const std::byte> record = {});
-    /// A user has asked for this snapshot. A container's log notes that (cluster::SnapshotCommanded).
-    [[nodiscard]] bool append_commanded_snapshot(bool has_container);
+    [[nodiscard]] bool append_action(ClusterAction action);
     /// Begins a history here, without a cut.
     [[nodiscard]] bool append_history(Level level, const HistoryId& id, BranchCause cause);
 

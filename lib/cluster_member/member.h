@@ -275,7 +275,8 @@ class Member final : private ConsensusHandler, private StateOutput, private Oper
     StateMachine state_;
     LogReader reader_;
     SnapshotKeeper snapshots_;
-    bool is_state_held_ = false;  // by a snapshot; valid while messages are applied
+    bool is_out_of_room_ = false;  // It leads, and holds requests back, since no snapshot frees the log.
+    bool is_state_held_ = false;   // by a snapshot; valid while messages are applied
 
     enum class HealthStep : std::uint8_t { kLook, kPublish, kCause };
     HealthStep health_step_ = HealthStep::kLook;

@@ -19,7 +19,7 @@ LogOptions log_options_of(const MemberOptions& options) {
 
 MemberOpening::MemberOpening(archive::StorageHub& hub, const MemberOptions& options,
     const raft::DiskId& fresh_disk, std::int64_t epoch_ms)
-    : hub_(hub), search_(hub, options.on_error, judge_.taker(options)), id_(options.id) {
+    : hub_(hub), judge_(options), search_(hub, options.on_error, judge_.taker()), id_(options.id) {
     subject_.options = log_options_of(options);
     // Until the log names others, they are whom the configuration has, by whatever disk.
     for (const MemberAddress& member : options.members) {
@@ -56,7 +56,7 @@ void MemberOpening::open_log() {
 
 void MemberOpening::conclude() {
     if (!log_->error()) {
-        passed_over_ = snapshot() && judge_.may_lack_state() && log_->store().begin_position() == 0;
+        passed_over_ = is_snapshot_empty() && log_->store().begin_position() == 0;
         return check_owner();
     }
     if (log_->lacks_begin() && !search_.set_aside().empty()) {
@@ -80,11 +80,12 @@ void MemberOpening::check_owner() {
 std::vector<std::string> MemberOpening::notes() const {
     std::vector<std::string> notes = search_.notes();
     notes.insert(notes.end(), log_->notes().begin(), log_->notes().end());
-    if (snapshot() && judge_.may_lack_state()) {
-        notes.push_back("the service wrote nothing to " + snapshot_name(snapshot()->position) +
-                        (passed_over_ ? ", so the whole log is replayed"
-                                      : ", and the log before it is gone: any state from that log is lost") +
-                        "; if the service has no state, set container.empty-snapshots = true");
+    if (is_snapshot_empty()) {
+        notes.push_back(
+            snapshot_name(snapshot()->position) + " is empty" +
+            (passed_over_ ? ", so the whole log is replayed; "
+                          : ", and the log before it is gone, so any state from that log is lost; ") +
+            judge_.why());
     }
     return notes;
 }

@@ -38,7 +38,8 @@ class MemberOpening {
     [[nodiscard]] LogOpening& log() { return *log_; }
     /// What the state has to be loaded from before anything is applied, and all others on disk.
     [[nodiscard]] const std::optional<SnapshotHead>& snapshot() const { return search_.newest(); }
-    /// That snapshot may lack a service's state, and the whole log is there. The state then begins at 0.
+    [[nodiscard]] bool is_snapshot_empty() const { return snapshot() && judge_.is_empty(); }
+    /// That snapshot is empty, and the whole log is there. The state then begins at 0.
     [[nodiscard]] bool passed_over() const { return passed_over_; }
     [[nodiscard]] std::vector<std::int64_t> snapshots() const { return search_.positions(); }
     [[nodiscard]] const DirectoryMarks& marks() const { return search_.marks(); }

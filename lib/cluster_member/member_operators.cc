@@ -220,8 +220,7 @@ Status Member::on_verb(OperatorVerb verb, std::int32_t member) {
         return fulmar::fail(ErrorCode::kGeneric, why_not_serving());
     }
     const auto append_action = [this](ClusterAction action) -> Status {
-        return (action == ClusterAction::kSnapshot ? appender_.append_commanded_snapshot(external_ != nullptr)
-                                                   : appender_.append_action(action))
+        return appender_.append_action(action)
                    ? Status(Done{})
                    : Status(fulmar::fail(
                          ErrorCode::kResourceTemporarilyUnavailable, "the log takes nothing now: try again"));
@@ -243,11 +242,6 @@ Status Member::on_verb(OperatorVerb verb, std::int32_t member) {
                 return fulmar::fail(
                     ErrorCode::kGeneric, "clients cannot reach member " + std::to_string(member) +
                                              ": first repair the interface of its [ingress] address");
-            }
-            if (options_.make_external && (health().peer(member).layer_state & kHasLostState) != 0) {
-                return fulmar::fail(ErrorCode::kGeneric,
-                    "member " + std::to_string(member) +
-                        " has started from an empty snapshot and cannot lead: follow the advice of `fulmar status`");
             }
             if (is_peer(health(), member, Standing::kPermanentLearner)) {
                 return fulmar::fail(ErrorCode::kGeneric,

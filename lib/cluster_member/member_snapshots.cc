@@ -24,7 +24,7 @@ void Member::pause_catchup_without_room() {
 
 void Member::on_action(ClusterAction action, std::int64_t position) {
     if (action == ClusterAction::kSnapshot) {
-        snapshots_.on_action(position, external_ != nullptr ? external_->snapshot_use() : SnapshotUse{});
+        snapshots_.on_action(position, external_ != nullptr ? external_->stores_snapshot() : std::nullopt);
         is_state_held_ = snapshots_.holds_state();
     }
 }

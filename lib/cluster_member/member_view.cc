@@ -17,7 +17,8 @@ namespace {
 constexpr std::array kKnownOnlyToItself{health::Kind::kRingMissing, health::Kind::kMayFoundAlone,
     health::Kind::kSequencerDisabled, health::Kind::kSnapshotFailing, health::Kind::kMemberBehind,
     health::Kind::kAwaitsTakeover, health::Kind::kWaitsForRoom, health::Kind::kNoContainer,
-    health::Kind::kContainerThrew, health::Kind::kSnapshotEmpty, health::Kind::kAuthenticatorSilent};
+    health::Kind::kContainerThrew, health::Kind::kSnapshotEmpty, health::Kind::kAuthenticatorSilent,
+    health::Kind::kDiskSlow};
 
 /// Returns the other zone that has all silent voters, if no leader can be elected without them.
 std::string_view zone_that_holds_up(
@@ -42,6 +43,20 @@ std::string_view zone_that_holds_up(
     return !own_zone.empty() && answering < membership.majority() ? far_zone : std::string_view();
 }
 
+/// Returns whether the voters that have room on their disks are too few to commit.
+bool lacks_quorum_with_room(const MemberHealth& own, const raft::Membership& membership) {
+    std::size_t low = 0;
+    std::size_t answering = 0;
+    for (const raft::Member& member : membership.members) {
+        const PeerHealth peer = own.peer(member.id);
+        if (member.is_voter && (member.id == own.id || peer.answers)) {
+            ++answering;
+            low += (member.id == own.id ? own.is_disk_low : peer.has(kSignDiskLow)) ? 1 : 0;
+        }
+    }
+    return low > 0 && answering - low < membership.quorum();
+}
+
 /// A member that a recovery has kept never catches up if it has gone beyond the branch.
 void mark_if_beyond_branch(
     health::Trouble& catching_up, const MemberHealth& own, const PeerHistories& histories) {
@@ -61,6 +76,9 @@ void mark_if_beyond_branch(
 
 void Member::find_cause() {
     driver_watch_.watch_ingress(now_, node_.log_end());
+    // A sequencer has its own limits for the log.
+    is_out_of_room_ = is_serving() && health().is_snapshot_failing && !options_.layer.reads_log &&
+                      lacks_quorum_with_room(health(), node_.membership());
     health::Troubles troubles = own_troubles();
     health::Troubles unseen;
     std::ranges::copy_if(troubles, std::back_inserter(unseen),
@@ -115,6 +133,8 @@ health::Troubles Member::own_troubles() const {
             trouble.with("zone", zone_that_holds_up(health(), node_.membership(), comparison_.settings()));
         } else if (trouble.kind == health::Kind::kAuthenticatorSilent) {
             trouble.when("stops", health().leads);
+        } else if (trouble.kind == health::Kind::kDiskLow) {
+            trouble.when("holds", is_out_of_room_);
         } else if (trouble.kind == health::Kind::kCatchingUp) {
             mark_if_beyond_branch(trouble, health(), membership_.histories);
         }

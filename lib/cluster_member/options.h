@@ -102,9 +102,10 @@ struct MemberOptions {
     LayerOptions layer;
     /// Makes the only service, each time that the member opens its directory. Empty: the services run inside.
     std::function<std::unique_ptr<ExternalService>(const LayerPorts&)> make_external{};
-    /// It gets each record of that service in a snapshot, and its own last result, which begins as false. The
-    /// last result says whether the snapshot may lack the service's state.
-    std::function<bool(std::span<const std::byte> record, bool so_far)> may_lack_state{};
+    /// A snapshot counts only if each of these services, by index, has written state to it (StateJudge).
+    std::vector<std::size_t> services_with_state{};
+    /// Returns whether a record of the ExternalService holds state. Any record of another service does.
+    bool (*holds_state)(std::span<const std::byte> record) = nullptr;
 
     /// A new cluster starts at the lowest level that one of its members names here. Later it has no effect.
     Level first_level = kNewestLevel;

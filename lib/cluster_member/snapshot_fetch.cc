@@ -47,13 +47,16 @@ int SnapshotFetch::poll(Instant now) {
 
 void SnapshotFetch::check() {
     if (check_ == nullptr) {
-        check_ = std::make_unique<SnapshotInput>(storage_, file_name(), judge_.taker(options_));
+        check_ = std::make_unique<SnapshotInput>(storage_, file_name(), judge_.taker());
     }
     check_->poll();
     if (!check_->is_done()) {
         return;
     }
-    if (!check_->error()) {
+    if (!check_->error() && judge_.is_empty()) {
+        refuse(
+            judge_.why() + "; meanwhile this member needs room for the whole log, and a leader that has it");
+    } else if (!check_->error()) {
         is_judged_ = true;
     } else if (check_->is_unreadable()) {
         refuse(check_->error()->message);

@@ -31,7 +31,6 @@ class SnapshotFetch {
     [[nodiscard]] const SnapshotHead* whole() const {
         return check_ != nullptr && is_judged_ ? &check_->head() : nullptr;
     }
-    [[nodiscard]] bool may_lack_state() const { return judge_.may_lack_state(); }
     [[nodiscard]] const std::string& file_name() const { return file_.file_name(); }
     /// The file is the caller's.
     void take();
@@ -54,7 +53,7 @@ class SnapshotFetch {
 
     raft::MemberId from_ = raft::kNobody;
     int useless_ = 0;
-    StateJudge judge_;
+    StateJudge judge_{options_};
     std::unique_ptr<SnapshotInput> check_;
     bool is_judged_ = false;
 };

@@ -14,8 +14,19 @@ constexpr std::size_t kStepBytes = 64 * 1024;
 constexpr Duration kTellHeldInterval = milliseconds(100);
 /// For who asked to take a snapshot.
 constexpr Duration kSnapshotReaderTimeout = seconds(2);
-/// It outlives a restart, since a member may need it before a quorum can commit anything.
-constexpr const char* kSpareName = "state.spare";
+
+class JudgedWriter final : public SnapshotWriter {
+  public:
+    JudgedWriter(SnapshotWriter& file, StateJudge& judge) : file_(file), judge_(judge) {}
+    void write(std::span<const std::byte> record) override {
+        judge_.on_record(record);
+        file_.write(record);
+    }
+
+  private:
+    SnapshotWriter& file_;
+    StateJudge& judge_;
+};
 
 }  // namespace
 
@@ -34,9 +45,10 @@ SnapshotKeeper::SnapshotKeeper(const Parts& parts, MemberOpening& opening, std::
       server_(options_, parts.client, storage_, options_.snapshot_stream_id, kSnapshotReaderTimeout),
       fetch_(options_, parts.client, storage_, links_, seed),
       copy_({options_, storage_, node_, state_}, opening.marks()) {
-    if (opening.passed_over()) {
-        passed_over_ = opening.snapshot()->position;
-    } else if (opening.snapshot()) {
+    if (opening.is_snapshot_empty()) {
+        empty_ = opening.snapshot()->position;
+    }
+    if (opening.snapshot() && !opening.passed_over()) {
         loading_ = std::make_unique<SnapshotInput>(storage_, snapshot_name(opening.snapshot()->position),
             [this](std::span<const std::byte> record) { return state_.load_snapshot(record); });
     }
@@ -59,13 +71,11 @@ int SnapshotKeeper::poll(Instant now, const raft::Order& order) {
     const bool was_held = holds_state();
     if (loading_ != nullptr) {
         load();
-    } else if (is_wished_ && output_ == nullptr && spare_ == nullptr) {
+    } else if (is_wished_ && output_ == nullptr) {
         begin_to_take();
     }
     if (output_ != nullptr) {
         take();
-    } else if (spare_ != nullptr || (may_have_spare_ && emptiness_ == Emptiness::kCounts)) {
-        use_spare();
     }
     const int work = server_.poll(now) + fetch_.poll(now);
     if (join_head_ != nullptr) {
@@ -116,21 +126,13 @@ void SnapshotKeeper::load() {
 
 // ---- taking
 
-void SnapshotKeeper::on_action(std::int64_t position, const SnapshotUse& use) {
+void SnapshotKeeper::on_action(std::int64_t position, std::optional<bool> stores) {
     FULMAR_SIM_ASSERT(loading_ == nullptr && encoder_ == nullptr,
         "nothing is applied while the state is loaded or written");
     last_action_ = position;
     action_time_ns_ = state_.time_ns();
     const bool has_others = node_.membership().voters() > 1;
-    why_spare_ = use.why_spare;
-    if (why_spare_.empty()) {
-        may_have_spare_ = may_have_spare_ && use.fails;
-        is_wished_ = use.stores.value_or(node_.role() != raft::Role::kLeader || !has_others);
-    } else {
-        // A leader needs one too, since the member that lacks room may be the only other one that is left. A
-        // replay must not replace it with an older one.
-        is_wished_ = (log_.end() - position) / 2 <= options_.snapshot_interval;
-    }
+    is_wished_ = stores.value_or(node_.role() != raft::Role::kLeader || !has_others);
 }
 
 void SnapshotKeeper::begin_to_take() {
@@ -140,8 +142,7 @@ void SnapshotKeeper::begin_to_take() {
         "a snapshot holds only what is committed");
     is_wished_ = false;
     taken_ = FULMAR_PLANTED(kSnapshotMisplaced) ? last_action_ : state_.position();
-    output_ = std::make_unique<SnapshotOutput>(
-        storage_, why_spare_.empty() ? unfinished_snapshot_name("taken") : kSpareName);
+    output_ = std::make_unique<SnapshotOutput>(storage_, unfinished_snapshot_name("taken"));
     const auto& named = state_.membership();
     encoder_ = std::make_unique<SnapshotEncoder>(
         *output_, SnapshotHead{taken_, state_.term(), named ? named->membership : first_membership_});
@@ -154,8 +155,12 @@ void SnapshotKeeper::take() {
         FULMAR_SIM_ASSERT(FULMAR_PLANTED(kSnapshotMisplaced) || state_.position() == taken_,
             "the state stays at the position that its snapshot names");
         bool is_whole = false;
-        if (const Status taken = state_.take_snapshot(*encoder_, kStepBytes, is_whole); !taken) {
+        JudgedWriter writer(*encoder_, judge_);
+        if (const Status taken = state_.take_snapshot(writer, kStepBytes, is_whole); !taken) {
             output_->abandon(taken.error());
+        } else if (is_whole && judge_.is_empty() && !FULMAR_PLANTED(kEmptySnapshotCounts)) {
+            output_->abandon({ErrorCode::kGeneric, "the snapshot at log position " + std::to_string(taken_) +
+                                                       " has failed, because " + judge_.why()});
         }
         if (is_whole) {
             encoder_->end();
@@ -175,30 +180,8 @@ void SnapshotKeeper::put_taken() {
     const auto output = std::exchange(output_, nullptr);
     if (output->error()) {
         note_failure(*output->error());
-    } else if (output->name() != kSpareName) {
-        shelf_.put(output->name(), taken_);
     } else {
-        may_have_spare_ = true;
-        note_failure({ErrorCode::kGeneric,
-            "the snapshot at log position " + std::to_string(taken_) + " has failed, because " + why_spare_});
-    }
-}
-
-/// The file may be absent, unfinished, or from before an install or a recovery.
-void SnapshotKeeper::use_spare() {
-    if (spare_ == nullptr) {
-        spare_ = std::make_unique<SnapshotInput>(storage_, kSpareName);
-    }
-    spare_->poll();
-    if (!spare_->is_done() || shelf_.is_busy()) {
-        return;
-    }
-    const auto spare = std::exchange(spare_, nullptr);
-    const SnapshotHead& head = spare->head();
-    if (emptiness_ == Emptiness::kCounts && std::exchange(may_have_spare_, false) && !spare->error() &&
-        head.position > shelf_.newest() && head.position <= node_.durable() && is_of_this_log(head)) {
-        used_spare_ = head.position;
-        shelf_.put(kSpareName, used_spare_);
+        shelf_.put(output->name(), taken_);
     }
 }
 

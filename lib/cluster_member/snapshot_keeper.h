@@ -2,8 +2,8 @@
 /// who lacks one that others have fetches it.
 ///
 /// - At a SNAPSHOT action whoever does not lead stops applying the log, never recording it, and writes its
-///   state to a file, a part in each turn. The leader goes on, and fetches a copy, unless SnapshotUse says
-///   otherwise.
+///   state to a file, a part in each turn. The leader goes on, and fetches a copy, unless its
+///   ExternalService says otherwise. An empty snapshot is neither stored nor fetched (StateJudge).
 /// - Each tells the others of its newest one. What a quorum of voters holds counts: the log before the last
 ///   two that count is removed, and so are older ones. Where claims keep older log (keeps_history), it is
 ///   removed only up to a snapshot, and that snapshot stays.
@@ -37,13 +37,13 @@
 #include "cluster_member/catchup_holds.h"
 #include "cluster_member/catchup_server.h"
 #include "cluster_member/consensus_links.h"
-#include "cluster_member/container_signs.h"
 #include "cluster_member/file_server.h"
 #include "cluster_member/health/backup_health.h"
 #include "cluster_member/member_opening.h"
 #include "cluster_member/options.h"
 #include "cluster_member/snapshot_fetch.h"
 #include "cluster_member/standby_copy.h"
+#include "cluster_member/state_judge.h"
 #include "raft/node.h"
 
 namespace fulmar::cluster {
@@ -75,14 +75,10 @@ class SnapshotKeeper {
     [[nodiscard]] bool holds_state() const;
     [[nodiscard]] bool is_writing() const { return output_ != nullptr; }
     /// The log has come to a SNAPSHOT action.
-    void on_action(std::int64_t position, const SnapshotUse& use);
-    /// Returns the position of the last spare that has become a snapshot, or -1.
-    [[nodiscard]] std::int64_t used_spare() const { return used_spare_; }
-    /// While the newest snapshot is empty, none replaces any log, unless empty ones count.
-    void set_emptiness(bool is_newest_empty, Emptiness emptiness) {
-        is_newest_empty_ = is_newest_empty && emptiness != Emptiness::kCounts;
-        emptiness_ = emptiness;
-    }
+    /// stores: see ExternalService::stores_snapshot().
+    void on_action(std::int64_t position, std::optional<bool> stores);
+    /// The state has begun at an empty snapshot whose log is gone, and there is no better one yet.
+    [[nodiscard]] bool has_started_empty() const { return is_newest_empty() && log_.begin_position() > 0; }
     /// Whether a leader should append such an action, for the log has grown by so much.
     [[nodiscard]] bool is_due() const {
         return options_.snapshot_interval > 0 &&
@@ -100,9 +96,6 @@ class SnapshotKeeper {
     void on_refusal(std::int64_t position) { needed_ = position; }
     /// Call it only for a member with a container.
     void on_leader_end(std::int64_t position) { leader_end_ = position; }
-    /// Returns the length of the log after a catch-up, if the leader's newest snapshot is all that can
-    /// shorten it.
-    [[nodiscard]] std::int64_t coming_length() const;
     /// The leader's log would fill the disk, or the disk has not been measured.
     [[nodiscard]] bool pauses_catchup() const;
     /// It does so, and no other member has a snapshot that would help.
@@ -152,7 +145,6 @@ class SnapshotKeeper {
     void begin_to_take();
     void take();
     void put_taken();
-    void use_spare();
     void note_failure(const Error& error);
     void poll_shelf();
     void tell(Instant now);
@@ -165,8 +157,11 @@ class SnapshotKeeper {
     [[nodiscard]] std::int64_t backups_floor() const;
     [[nodiscard]] std::int64_t claimed_from() const;
     [[nodiscard]] std::int64_t start_for(std::int64_t position) const;
+    [[nodiscard]] bool is_newest_empty() const { return empty_ && shelf_.newest() <= *empty_; }
     /// It has passed over an empty snapshot at its start, and has no better one.
-    [[nodiscard]] bool has_state_in_log_only() const;
+    [[nodiscard]] bool has_state_in_log_only() const {
+        return is_newest_empty() && log_.begin_position() == 0;
+    }
     /// Returns what this member says in JoinAt, or nothing if it does not lead or has no state yet.
     [[nodiscard]] std::optional<std::int64_t> join_position() const;
     [[nodiscard]] bool knows_claims() const;
@@ -209,11 +204,10 @@ class SnapshotKeeper {
 
     SnapshotShelf shelf_;
     std::unique_ptr<SnapshotInput> loading_;
-    std::optional<std::int64_t> passed_over_;  // No snapshot up to this position replaces any log.
+    std::optional<std::int64_t> empty_;  // the newest snapshot at the start, if it is empty
+    StateJudge judge_{options_};
 
     std::int64_t last_action_;
-    bool is_newest_empty_ = false;
-    Emptiness emptiness_ = Emptiness::kNever;
     bool is_wished_ = false;  // to be taken, here
     std::int64_t taken_ = -1;
     std::int64_t action_time_ns_ = 0;
@@ -224,11 +218,6 @@ class SnapshotKeeper {
     std::int64_t length_at_free_ = 0;  // of the log, when disk_free_ was measured
     std::unique_ptr<SnapshotOutput> output_;
     std::unique_ptr<SnapshotEncoder> encoder_;
-
-    std::string why_spare_;  // of the last action
-    bool may_have_spare_ = true;
-    std::unique_ptr<SnapshotInput> spare_;
-    std::int64_t used_spare_ = -1;
 
     std::map<raft::MemberId, std::int64_t> held_;  // by others
     std::vector<std::int64_t> positions_;          // room for counted()

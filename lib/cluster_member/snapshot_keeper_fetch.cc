@@ -91,14 +91,6 @@ bool SnapshotKeeper::skips_log() const {
     return is_behind_beyond(log_room());
 }
 
-std::int64_t SnapshotKeeper::coming_length() const {
-    const auto held = held_.find(node_.leader());
-    if (held == held_.end() || leader_end_ <= log_.end()) {
-        return log_.end() - log_.begin_position();
-    }
-    return leader_end_ - (held->second > log_.end() ? held->second : log_.begin_position());
-}
-
 bool SnapshotKeeper::pauses_catchup() const {
     if (disk_free_ < 0) {
         return !is_disk_measured_ && is_behind_beyond(0);
@@ -191,16 +183,6 @@ void SnapshotKeeper::use_fetched(const SnapshotHead& head, bool is_ordered) {
     const bool would_skip_claims = join_at_ >= 0 && head.position > join_at_;
     if (head.position <= node_.commit() && !is_of_this_log(head)) {
         fetch_.refuse("it belongs to a different history than this member's log");
-    } else if (fetch_.may_lack_state() && emptiness_ != Emptiness::kCounts &&
-               (head.position <= node_.commit() || emptiness_ == Emptiness::kNever)) {
-        fetch_.refuse(
-            std::string("the service wrote nothing to it: ") +
-            (skips_log()
-                    ? "give this member room for the whole log"
-                    : "upgrade all members, give them the same container.empty-snapshots, and let one with the whole log lead") +
-            (emptiness_ == Emptiness::kNever
-                    ? "; if none has that log, set container.empty-snapshots to auto here"
-                    : ""));
     } else if (head.position <= node_.commit()) {
         if (head.position > copy_.snapshots_until()) {
             fetch_.take();

@@ -75,11 +75,6 @@ std::int64_t SnapshotKeeper::start_for(std::int64_t position) const {
     return log_.begin_position() == 0 ? 0 : oldest();
 }
 
-bool SnapshotKeeper::has_state_in_log_only() const {
-    return passed_over_ && log_.begin_position() == 0 && emptiness_ != Emptiness::kCounts &&
-           (is_newest_empty_ || shelf_.newest() <= *passed_over_);
-}
-
 std::optional<std::int64_t> SnapshotKeeper::join_position() const {
     if (node_.role() != raft::Role::kLeader || loading_ != nullptr) {
         return std::nullopt;
@@ -92,21 +87,19 @@ std::optional<std::int64_t> SnapshotKeeper::join_position() const {
 
 /// A state that is still being rebuilt has the claims of an earlier time, or those of the first level.
 bool SnapshotKeeper::knows_claims() const {
-    // With a container, an earlier leader may have said 0 at any level, and nobody corrects that for a
+    // After an empty snapshot, an earlier leader may have said 0 at any level. Nobody corrects that for a
     // leader.
+    const bool may_have_been_empty = options_.make_external || !options_.services_with_state.empty();
     const bool is_told_of_claims =
-        join_at_ > 0 || (join_at_ == 0 && !(options_.make_external && node_.role() == raft::Role::kLeader));
+        join_at_ > 0 || (join_at_ == 0 && !(may_have_been_empty && node_.role() == raft::Role::kLeader));
     return loading_ == nullptr && state_.position() >= std::min(end_at_opening_, log_.end()) &&
            (!is_told_of_claims || state_.history().level >= Level::kHistory);
 }
 
-/// Users of Aeron expect that they can give up their newest snapshot, also if it is their first.
 bool SnapshotKeeper::keeps_whole_log() {
-    return options_.make_external &&
-           (is_newest_empty_ ||
-               (emptiness_ != Emptiness::kCounts &&
-                   shelf_.log_begin(counted()) <= passed_over_.value_or(-1)) ||
-               (log_.begin_position() == 0 && shelf_.at_or_before(counted() - 1) < 0));
+    // Users of Aeron expect that they can give up their newest snapshot, also if it is their first.
+    return (empty_ && shelf_.log_begin(counted()) <= *empty_) ||
+           (options_.make_external && log_.begin_position() == 0 && shelf_.at_or_before(counted() - 1) < 0);
 }
 
 void SnapshotKeeper::tidy(Instant now) {

@@ -121,9 +121,10 @@ class ClusterService {
     }
 
     /// Writes about `bytes_wanted` of the state, and returns true after the last part. Nothing is applied
-    /// between the calls. A record that is empty or longer than SnapshotWriter::kRecordMax fails the
-    /// snapshot, and so does a throw. The calls then go on, so that the service can finish. After three
-    /// throws the member takes no snapshot until it is restarted.
+    /// between the calls. Write at least one record, even for an empty state. A snapshot fails without one,
+    /// with a record that is empty or longer than SnapshotWriter::kRecordMax, or by a throw. The calls then
+    /// go on, so that the service can finish. After three throws the member takes no snapshot until it is
+    /// restarted.
     [[nodiscard]] virtual bool take_snapshot(SnapshotWriter& writer, std::size_t bytes_wanted) = 0;
     /// A new service gets the records of a snapshot, before anything else.
     /// errors: what is wrong with a record; the member ends with it.

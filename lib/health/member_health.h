@@ -137,9 +137,8 @@ struct MemberHealth {
     std::int64_t container_errors = 0;
     /// The session for whose client the container's service has waited for some seconds, or 0.
     std::int64_t awaited_session = 0;
-    /// The container's service wrote nothing to the newest snapshot, and is not declared to have no state.
+    /// The member has started from a snapshot to which a service wrote nothing, and has no newer one.
     bool is_snapshot_empty = false;
-    bool has_started_empty = false;  ///< The container has loaded such a snapshot.
     /// Clients log in through another program, which does not answer.
     bool is_authenticator_silent = false;
     bool are_logins_late = false;  ///< Some logins were not decided in time, although that program answers.
@@ -201,6 +200,8 @@ struct MemberHealth {
     std::int64_t disk_free = -1;
     /// The disk has less room than the log needs until its next snapshot.
     bool is_disk_low = false;
+    /// The time that the disk has taken to store a vote, while that is too slow for the election timeout.
+    Duration slow_vote{};
     /// The write-ahead ring could not be made, so each commit takes more flushes.
     bool lacks_ring = false;
 
@@ -298,8 +299,12 @@ struct HealthFact {
 inline void add_free_space(health::Trouble& trouble, const MemberHealth& of) {
     trouble.with("free", of.disk_free < 0 ? "" : base::size_text(of.disk_free));
 }
-inline void add_empty_start(health::Trouble& trouble, const MemberHealth& of) {
-    trouble.when("lost", of.has_started_empty);
+inline void add_slow_vote(health::Trouble& trouble, const MemberHealth& of) {
+    const auto present = std::ranges::count_if(of.peers, [](const PeerHealth& peer) {
+        return peer.standing == Standing::kVoter || peer.standing == Standing::kCatchingUp;
+    });
+    const bool stops = !of.has_leader && (present + 1) * 2 > of.voters;
+    trouble.with("time", base::duration_text(of.slow_vote)).when("stops", stops).when("mild", !stops);
 }
 inline void add_zones_learner(health::Trouble& trouble, const MemberHealth& of) {
     for (const ZoneHealth& zone : of.zones) {
@@ -416,14 +421,17 @@ inline constexpr auto kHealthFacts = std::to_array<HealthFact>({
         "The session whose slow client has held a Java service back for 5 s, or 0.",
         {.trouble = health::Kind::kServiceWaits, .add_figures = add_awaited_session}},
     {&MemberHealth::is_snapshot_empty, 7576, "Cluster snapshot empty", "fulmar_cluster_snapshot_empty",
-        "1 if a Java service wrote nothing to its member's newest snapshot.",
-        {.trouble = health::Kind::kSnapshotEmpty, .add_figures = add_empty_start}},
+        "1 if a member has started from its newest snapshot, and a service wrote nothing to that.",
+        {.trouble = health::Kind::kSnapshotEmpty}},
     {&MemberHealth::is_authenticator_silent, 7577, "Cluster authenticator silent",
         "fulmar_cluster_authenticator_silent", "1 while a member's Java authenticator does not answer.",
         {.trouble = health::Kind::kAuthenticatorSilent}},
     {&MemberHealth::are_logins_late, 7579, "Cluster logins late", "fulmar_cluster_logins_late",
         "1 for 30 s after a member with a Java authenticator has turned a login away for lack of time or room.",
         {.trouble = health::Kind::kLoginsLate}},
+    {&MemberHealth::slow_vote, 7587, "Cluster slow vote, ns", "fulmar_cluster_slow_vote_seconds",
+        "How long a member's disk has taken to store a vote, while that is over half of `election-timeout`, or else 0.",
+        {.trouble = health::Kind::kDiskSlow, .add_figures = add_slow_vote}},
 });
 
 /// Returns the type id of a field's counter. It does not compile for a field without a row.

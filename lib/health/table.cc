@@ -216,12 +216,10 @@ constexpr auto kTable = std::to_array<KindRow>({
         "other clients wait too",
         "let that client read faster or ask for less, or raise `container.slowest-client` to end such sessions"},
     {Kind::kSnapshotEmpty, "snapshot_empty", kCritical, kMember, "fulmar_troubles", "FulmarTroubleLasts",
-        "{its} Java service wrote nothing to the newest snapshot, so "
-        "[[{?lost}it has started without any earlier state|a start from there loses all earlier state]]",
-        "if the service has no state, set `container.empty-snapshots = true`; otherwise set it to false, "
-        "and restart all members, which then replay their log; if that no longer begins at 0, move all empty snapshots "
-        "out of each `dir` first; if a member's log before them is gone, stop it first, and replace it on a disk that "
-        "holds the others' log; if that holds for all, only a backup has the state"},
+        "{it} has started from a snapshot to which its service wrote nothing, so it lacks any earlier state",
+        "if the service has no state, let it write one record or, in Java, set `container.empty-snapshots = true`, and take "
+        "a snapshot; otherwise stop this member, and replace it on a disk that holds the others' log; if all show this, move "
+        "the empty snapshots out of each `dir` that has an earlier one with state, or else restore a backup"},
     {Kind::kIngressLost, "ingress_lost", kCritical, kMember, "fulmar_troubles", "FulmarTroubleLasts",
         "{it} has lost the link or the address at which clients reach it, or its driver-dir, so it leads only if no other "
         "member can serve them",
@@ -241,9 +239,14 @@ constexpr auto kTable = std::to_array<KindRow>({
         "{its} feed has reached the limit of 256 readers, so further ones depend on slower replays",
         "let gateways read only their inbox (`Reads::kInbox`), or let the readers on each machine share a driver"},
     {Kind::kDiskLow, "disk_low", kCritical, kMember, "fulmar_cluster_disk_low", "FulmarClusterDiskLow",
-        "{its} disk is nearly full[[ ({free} free)]], and a full disk ends a member",
+        "{its} disk is nearly full[[ ({free} free)]], and "
+        "[[{?holds}no snapshot succeeds, so requests wait|a full disk ends a member]]",
+        "[[{?holds}give the disks more space, or remove the cause of the failed snapshots and run <cluster snapshot> twice|"
         "first make room for two snapshots and a segment on every member's disk; then run <cluster "
-        "snapshot>, and again when the status shows the new snapshot, so that old log is removed"},
+        "snapshot>, and again when the status shows the new snapshot, so that old log is removed]]"},
+    {Kind::kDiskSlow, "disk_slow", kWarning, kMember, "fulmar_troubles", "FulmarTroubleLasts",
+        "{its} disk is slow[[ ({time} to store a vote)]], so elections and commits take longer",
+        "[[{?stops}wait for the election, and ]]check whether the disk is throttled or shared, or use a quicker one"},
     {Kind::kMayFoundAlone, "may_found_alone", kWarning, kMember, "fulmar_cluster_may_found_alone",
         "FulmarClusterMayFoundAlone",
         "{it} lists only itself in [members], so it could found a second cluster after losing its disk",

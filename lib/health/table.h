@@ -56,6 +56,7 @@ enum class Kind : std::uint8_t {
     kSessionsFull,
     kFeedFull,
     kDiskLow,
+    kDiskSlow,
     kMayFoundAlone,
     kAwaitsTakeover,
     kWaitsForRoom,

@@ -33,6 +33,7 @@ constexpr auto kStops = std::to_array<Stop>({
     {Kind::kRemoved, Stops::kIf, "own"},
     {Kind::kMemberRefused, Stops::kIf, "stops"},
     {Kind::kNoContainer, Stops::kIf, "stops"},
+    {Kind::kDiskSlow, Stops::kIf, "stops"},
     {Kind::kNoQuorum},
     {Kind::kNoLeader},
     {Kind::kNoCommits},
@@ -41,6 +42,7 @@ constexpr auto kStops = std::to_array<Stop>({
     {Kind::kAuthenticatorSilent, Stops::kIf, "stops"},
     {Kind::kPacketsTooLong, Stops::kIf, "client"},
     {Kind::kSuspended},
+    {Kind::kDiskLow, Stops::kIf, "holds"},
     {Kind::kSequencerDisabled, Stops::kUnless, "follows"},
     {Kind::kDiskAtReserve, Stops::kWithInputs},
     {Kind::kLogFull, Stops::kWithInputs},
@@ -127,6 +129,7 @@ bool explains(const Trouble& cause, const Trouble& other) {
         case kNoContainer:
             return (is_same_subject && is_one_of(other, {kCatchingUp, kMemberBehind})) ||
                    (cause.figures.contains("stops") && is_one_of(other, {kNoQuorum, kNoLeader, kNoCommits}));
+        case kDiskSlow: return cause.figures.contains("stops") && is_one_of(other, {kNoQuorum, kNoLeader});
         case kNoQuorum: return needs_leader || is_one_of(other, {kNoLeader, kUnreachable});
         // Only a leader hears from applications and gateways.
         case kNoLeader: return needs_leader || row_of(other.kind).about == About::kApplication;

@@ -5,6 +5,17 @@
 #include "raft/node.h"
 
 namespace fulmar::raft {
+namespace {
+
+/// The others' disks may be so many times slower than this member's.
+constexpr std::int64_t kStoresAwaited = 4;
+/// One store may have met a pause, so a longer time counts as this.
+constexpr Duration kStoreTimeMax = seconds(2);
+/// Votes also split on quick disks, so this many elections in a row have the usual timeout.
+constexpr int kUsualElections = 2;
+constexpr int kDoublingsMax = 12;
+
+}  // namespace
 
 /// All followers miss their leader at about the same time, so they campaign in a fixed order: its successor
 /// first, and then the others by their ids.
@@ -44,6 +55,37 @@ void Node::restart_election_timer(Instant now) {
     const auto jitter = prng_.below(static_cast<std::uint64_t>(timeout.ns) / 2);
     const Duration delay = campaigns_last_ ? timeout * 3 / 2 : timeout;
     election_due_ = now + delay + Duration{static_cast<std::int64_t>(jitter)};
+}
+
+Duration Node::disks_patience() const {
+    const Duration wanted =
+        std::min(std::min(store_time_, kStoreTimeMax) * kStoresAwaited, options_.patience_max);
+    return std::max(options_.election_timeout, wanted);
+}
+
+/// A member cannot measure the others' disks, so the time also doubles with each election that fails. A term
+/// begins only after a quorum has answered, so it does not grow while members are down.
+Duration Node::election_patience() const {
+    const int doublings = std::clamp(unsettled_terms_ - kUsualElections, 0, kDoublingsMax);
+    const Duration wanted = options_.election_timeout * (std::int64_t{1} << doublings);
+    return std::max(disks_patience(), std::min(wanted, options_.patience_max));
+}
+
+/// This member's vote is stored. The others have yet to store theirs.
+void Node::await_votes(Instant now) {
+    if (const Duration patience = election_patience(); patience > options_.election_timeout) {
+        const auto jitter = prng_.below(static_cast<std::uint64_t>(patience.ns) / 2);
+        election_due_ = now + patience + Duration{static_cast<std::int64_t>(jitter)};
+    }
+}
+
+/// A leader has held its own when it has committed, or has outlasted any election that was under way.
+void Node::forget_failed_elections(Instant now) {
+    if (unsettled_terms_ > 0 && hears_a_leader(now) &&
+        ((terms_.last_term() == state_.term && commit_ > terms_.last().base) ||
+            now - term_since_ > election_patience() * 2)) {
+        unsettled_terms_ = 0;
+    }
 }
 
 void Node::on_leader_unreachable() {

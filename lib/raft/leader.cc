@@ -87,14 +87,16 @@ void Node::tell_commit() {
 }
 
 void Node::check_quorum(Instant now) {
+    // A follower answers when it has stored the term, and counts when this member has recorded as much.
+    const Duration patience = disks_patience();
     std::size_t heard = 0;
     for (const Member& member : membership().members) {
         const auto found = progress_.find(member.id);
         const bool is_self = member.id == options_.id;
-        heard += member.is_voter && (is_self || (found != progress_.end() &&
-                                                    now < found->second.heard + options_.election_timeout))
-                     ? 1
-                     : 0;
+        heard +=
+            member.is_voter && (is_self || (found != progress_.end() && now < found->second.heard + patience))
+                ? 1
+                : 0;
     }
     if (heard >= membership().quorum()) {
         return;
@@ -181,7 +183,7 @@ Status Node::transfer(MemberId to) {
     }
     transfer_to_ = to;
     is_transfer_told_ = false;
-    transfer_until_ = now_ + options_.election_timeout;
+    transfer_until_ = now_ + disks_patience();
     return Done{};
 }
 

@@ -13,6 +13,8 @@ Node::Node(const Options& options, const State& state, LogFacts log, std::uint64
       now_(now),
       ticked_(now),
       state_(state),
+      storing_since_(now),
+      term_since_(now),
       terms_(std::move(log.terms)),
       memberships_(std::move(log.memberships)),
       log_end_(log.end),
@@ -44,13 +46,17 @@ void Node::tick(Instant now) {
     }
     now_ = now;
     ticked_ = now;
+    forget_failed_elections(now);
     if (role_ == Role::kLeader) {
         check_quorum(now);
         if (role_ == Role::kLeader && now >= heartbeat_due_) {
             send_heartbeats();
         }
     } else if (now >= election_due_) {
-        if (may_campaign() && !stands_aside_) {
+        // A vote leaves when it is stored, so its election cannot have failed before that.
+        const bool is_voting =
+            leader_ == kNobody && is_storing() && now - storing_since_ < options_.patience_max;
+        if (may_campaign() && !stands_aside_ && !is_voting) {
             ask_for_votes(true, false, now);
         } else {
             restart_election_timer(now);
@@ -82,7 +88,13 @@ void Node::step(const Message& message, Instant now) {
 void Node::on_state_durable(std::uint64_t number) {
     has_news_ = true;
     FULMAR_ASSERT(number <= state_given_, "a state that was never given");
-    state_durable_ = std::max(state_durable_, number);
+    if (number > state_durable_) {
+        state_durable_ = number;
+        store_time_ = now_ - std::exchange(storing_since_, now_);
+        if (leader_ == kNobody && state_.voted_for != kNobody) {
+            await_votes(now_);
+        }
+    }
     if (role_ == Role::kCandidate && state_durable_ >= own_vote_number_) {
         count_vote(options_.id, now_);
     }
@@ -180,7 +192,12 @@ bool Node::collect(Ready& out) {
 void Node::change_state(Term term, MemberId voted_for) {
     const State next{term, voted_for};
     FULMAR_ASSERT(term > state_.term || state_.voted_for == kNobody || next == state_, "a vote is cast once");
+    if (term > state_.term) {
+        ++unsettled_terms_;
+        term_since_ = now_;
+    }
     if (next != state_) {
+        storing_since_ = is_storing() ? storing_since_ : now_;
         state_ = next;
         ++state_number_;
     }

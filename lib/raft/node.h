@@ -31,6 +31,7 @@
 /// (pre-vote), 3.10 (transfer); over bytes as in Aeron Cluster.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <map>
 #include <optional>
@@ -73,6 +74,8 @@ struct Options {
     /// quorum for this long is none.
     Duration election_timeout = milliseconds(100);
     Duration heartbeat_interval = milliseconds(20);
+    /// Slow disks make an election last longer than its timeout, by up to this.
+    Duration patience_max = seconds(300);
 };
 
 /// What was appended since the last one.
@@ -199,6 +202,13 @@ class Node {
     [[nodiscard]] std::int64_t log_end() const { return log_end_; }
     [[nodiscard]] std::int64_t durable() const { return durable_; }
     [[nodiscard]] const State& state() const { return state_; }
+    /// Returns how long the last State has taken to become durable, or the present one if that is longer.
+    [[nodiscard]] Duration store_time() const {
+        return is_storing() ? std::max(store_time_, now_ - storing_since_) : store_time_;
+    }
+    /// Returns how long this member waits for the others' disks. It is the election timeout if its own is
+    /// quick.
+    [[nodiscard]] Duration disks_patience() const;
     [[nodiscard]] const TermTable& terms() const { return terms_; }
     /// The last of the log.
     [[nodiscard]] const Membership& membership() const { return memberships_.back().membership; }
@@ -247,6 +257,7 @@ class Node {
     /// only one with a log long enough, and leads until it is.
     [[nodiscard]] bool may_campaign() const;
     [[nodiscard]] Role resting_role() const { return may_campaign() ? Role::kFollower : Role::kLearner; }
+    [[nodiscard]] bool is_storing() const { return state_durable_ < state_number_; }
     void change_state(Term term, MemberId voted_for);
     void become_follower(Term term, MemberId leader, Instant now);
     /// After a change of membership.
@@ -271,6 +282,9 @@ class Node {
     /// When the leader was heard.
     void await_leader(Instant now) { election_due_ = now + silence_timeout_; }
     void restart_election_timer(Instant now);
+    [[nodiscard]] Duration election_patience() const;
+    void await_votes(Instant now);
+    void forget_failed_elections(Instant now);
     void ask_for_votes(bool pre, bool transfer, Instant now);
     void count_vote(MemberId id, Instant now);
     void on(const VoteRequest& request, const Message& message, Instant now);
@@ -325,6 +339,10 @@ class Node {
     std::uint64_t state_number_ = 0;  // of state_
     std::uint64_t state_given_ = 0;   // to the owner
     std::uint64_t state_durable_ = 0;
+    Instant storing_since_;
+    Duration store_time_{};
+    int unsettled_terms_ = 0;  // So many have begun since a leader has last held its own.
+    Instant term_since_;
 
     TermTable terms_;
     std::vector<MembershipEntry> memberships_;

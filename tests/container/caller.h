@@ -17,6 +17,7 @@ class Caller {
     Caller(Client& client, ClusterClientOptions options, Duration interval)
         : client_(client), options_(std::move(options)), interval_(interval) {
         options_.on_error = [this](const ClusterError& error) {
+            long_end = error.message.contains("TOO_LONG") ? error.message : long_end;
             was_too_slow = was_too_slow || error.message.find("read faster") != std::string::npos;
         };
         options_.on_message = [this](const ClusterEgress& answer) {
@@ -67,6 +68,7 @@ class Caller {
     int of_burst = 0;
     Duration pause;  ///< between two polls
     bool was_too_slow = false;
+    std::string long_end;  ///< why a session has ended at an answer that was too long
 
   private:
     static constexpr std::int64_t kFarewellEach = 211;

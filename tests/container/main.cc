@@ -3,8 +3,9 @@
 //        tally caller DRIVER_DIR ID=HOST:PORT,...
 //        tally login DRIVER_DIR ID=HOST:PORT,... STREAM CREDENTIALS [RESPONSE...]
 //        tally flood DRIVER_DIR HOST:PORT OWN_HOST:PORT COUNT
-// The container obeys the files `major`, `hang`, `throw`, `fail-start`, `fail-snapshot`, `write-nothing` and
-// `authenticate` in its folder. It writes the files `versions`, of its terms, and `principal` there.
+// The container obeys the files `major`, `hang`, `throw`, `fail-start`, `fail-snapshot`, `write-nothing`,
+// `answer-long` and `authenticate` in its folder. It writes the files `versions`, of its terms, and
+// `principal` there.
 #include <cstdio>
 #include <filesystem>
 #include <fmt/format.h>
@@ -64,6 +65,7 @@ void run_container(Client& client, const std::filesystem::path& folder, std::siz
                 std::ofstream(folder / "principal") << principal;
             }
             habits.fails_snapshot = exists(folder / "fail-snapshot");
+            habits.padding = exists(folder / "answer-long") ? 3 << 20 : 0;
             habits.throws = exists(folder / "throw");
             habits.ballast = ballast + (habits.throws ? 100'000 : 0);  // Its state differs from then on.
             if (std::exchange(terms, container.versions().size()) != container.versions().size()) {
@@ -84,7 +86,10 @@ void run_caller(Client& client, const std::string& members) {
     Caller caller(client, options, milliseconds(2));
     run(
         client, [&] { return caller.poll(client.now()); },
-        [&] { return fmt::format(R"({{"answered":{},"is_sound":{}}})", caller.answered, caller.is_sound); });
+        [&] {
+            return fmt::format(R"({{"answered":{},"is_sound":{},"end":"{}"}})", caller.answered,
+                caller.is_sound, caller.long_end);
+        });
 }
 
 /// Prints the challenges and the outcome, and keeps its session.

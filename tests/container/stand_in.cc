@@ -215,7 +215,12 @@ void StandIn::on_request(std::int64_t session, View payload) {
         for (; burst_sent_ < habits_.burst; ++burst_sent_) {
             send(answers_, with_bytes(header, Message(4000)));
         }
-        send(answers_, with_bytes(header, payload));
+        then([this, length = payload.size() + habits_.padding] {
+            expect(std::cmp_less(length, answers_.publication->max_message_length()),
+                "a long answer would throw on the leader");
+            return true;
+        });
+        send(answers_, with_bytes(with_bytes(header, payload), Message(habits_.padding)));
     }
     if (payload.empty()) {
         closed_.try_emplace(session, versions_.size());

@@ -25,6 +25,7 @@ class StandIn {
         bool fails_snapshot = false;
         bool writes_nothing = false;  ///< Its snapshots have only the container's markers.
         bool throws = false;          ///< It counts an exception, once.
+        std::size_t padding = 0;      ///< the further bytes in each answer
         std::int32_t major = 0;  ///< It ends at a term with another major version, unless this is negative.
         int burst = 0;           ///< It sends so many further answers of 4 kB with the number 0, once.
     };

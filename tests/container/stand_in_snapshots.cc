@@ -131,7 +131,9 @@ void StandIn::read_snapshot(Image& image) {
     });
     while (image.poll(parts, 100) > 0) {
     }
-    if (habits_.writes_nothing) {
+    constexpr std::size_t kTemplateAt = 2;
+    if (messages.size() == 1 && at<std::uint16_t>(messages[0], 0) % 32 != 0 &&
+        at<std::uint16_t>(messages[0], kTemplateAt) == kMarker) {
         answer_stream_ = 7183;  // Aeron's container would have it from the sessions that it writes itself.
         return;
     }

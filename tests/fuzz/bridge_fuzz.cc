@@ -52,18 +52,18 @@ FUZZ_TARGET(bridge)(const std::uint8_t* data, std::size_t size) {
     SnapshotFrames frames;
     OwedEntries owed;
     bool is_loading = true;
-    bool lacks_state = false;
+    bool has_state = false;
     for (std::int64_t end = 1; !rest.empty(); ++end) {
         const Bytes message = rest.subspan(1, std::min(static_cast<std::size_t>(rest[0]), rest.size() - 1));
         rest = rest.subspan(1 + message.size());
         if (message.empty()) {
             is_loading = false;
         } else if (is_loading) {
-            lacks_state = may_lack_state(message, lacks_state);
+            has_state = has_state || holds_state(message);
             if (!load(message, frames, owed)) {
                 return 0;
             }
-            FUZZ_CHECK(!lacks_state || !frames.has_state());
+            FUZZ_CHECK(has_state || !frames.has_state());
         } else if (end % 2 == 0) {
             owed.on_entry(message, end);
         } else {

@@ -85,6 +85,11 @@ namespace fulmar::sim {
     return seed % 8 == 2;
 }
 
+/// The members' disks become slower than the election timeout and stay so, and the leader dies.
+[[nodiscard]] constexpr bool aims_at_slow_disks(std::uint64_t seed) {
+    return seed % 10 == 5;
+}
+
 /// A sequencer has Requesters.
 [[nodiscard]] constexpr bool aims_at_requesters(std::uint64_t seed) {
     return seed % 13 % 3 == 2;

@@ -39,8 +39,10 @@ void ClusterHost::start() {
     faults.seed = draws_.next();
     auto faulty = std::make_unique<FailingStorage>(disk_, faults, node_.clock(), seed);
     process_->faults = faulty.get();
-    process_->storage = std::make_unique<StorageCable>(std::make_unique<SlowSync>(
-        std::move(faulty), node_.clock(), options_.sync_most, draws_.next(), options_.sync_least));
+    auto syncs = std::make_unique<SlowSync>(
+        std::move(faulty), node_.clock(), options_.sync_most, draws_.next(), options_.sync_least);
+    process_->syncs = syncs.get();
+    process_->storage = std::make_unique<StorageCable>(std::move(syncs));
     process_->hub = std::make_unique<archive::StorageHub>(*process_->storage);
     next_connect_ = {};
 }
@@ -49,6 +51,14 @@ void ClusterHost::set_faults(const drivers::StorageFaultSpec& faults) {
     options_.faults = faults;
     if (process_ != nullptr) {
         process_->faults->set_spec(faults);
+    }
+}
+
+void ClusterHost::set_sync_times(Duration least, Duration most) {
+    options_.sync_least = least;
+    options_.sync_most = most;
+    if (process_ != nullptr) {
+        process_->syncs->set_times(least, most);
     }
 }
 

@@ -56,6 +56,8 @@ class ClusterHost final : public Actor {
     [[nodiscard]] drivers::MemoryDisk& disk() { return disk_; }
     /// Of its disk, from now on.
     void set_faults(const drivers::StorageFaultSpec& faults);
+    /// Each sync takes between these times from now on. `most` is above 0.
+    void set_sync_times(Duration least, Duration most);
 
     /// How far its log was ever seen durable, on this disk or on one that it lost.
     [[nodiscard]] std::int64_t durable() const { return durable_ > lost_durable_ ? durable_ : lost_durable_; }
@@ -74,6 +76,7 @@ class ClusterHost final : public Actor {
     struct Process {
         std::unique_ptr<StorageCable> storage;
         FailingStorage* faults = nullptr;  // in there
+        SlowSync* syncs = nullptr;         // too
         std::unique_ptr<archive::StorageHub> hub;
         std::unique_ptr<Client> client;
         std::unique_ptr<Client> log_client;

@@ -198,6 +198,10 @@ constexpr std::array kContainer{
         "the event of a timer that was moved meanwhile cancels the new one on a follower"},
     PlantRow{Plant::kReplayToldEarly, "replay-told-early",
         "a replay is answered before its stream has the whole snapshot"},
+    PlantRow{Plant::kEmptySnapshotCounts, "empty-snapshot-counts",
+        "a snapshot to which the service wrote nothing replaces the log"},
+    PlantRow{Plant::kSlowDisksNotAwaited, "slow-disks-not-awaited",
+        "an election lasts no longer than its timeout, however slow the disks are"},
 };
 constexpr std::array kPauses{
     PlantRow{Plant::kDesertedImageStays, "deserted-image-stays",
@@ -294,6 +298,7 @@ constexpr std::array kTogether{
     PlantRow{Plant::kRulesMixed, "rules-mixed", "a starting replica has old rules and the new version"},
     PlantRow{Plant::kLastSnapshotPruned, "last-snapshot-pruned",
         "a backup's list and its pruning ignore switches and skips"},
+    row_of(kContainer, Plant::kSlowDisksNotAwaited),
     row_of(kLog, Plant::kCacheTrusted),
     row_of(kSequencer, Plant::kSwitchedLate),
     row_of(kSequencer, Plant::kKeptBeforeQuorum),
@@ -301,7 +306,7 @@ constexpr std::array kTogether{
     row_of(kSequencer, Plant::kHistoryUnchecked),
 };
 /// The last rows of kTogether.
-constexpr std::size_t kTogetherShared = 5;
+constexpr std::size_t kTogetherShared = 6;
 constexpr std::array kBugs{
     PlantRow{Plant::kCutOffListed, "cut-off-listed",
         "a restore lists a snapshot that depends on a change which it cuts off"},

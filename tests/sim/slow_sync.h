@@ -19,6 +19,11 @@ class SlowSync final : public port::Storage {
         Duration least = {})
         : inner_(std::move(inner)), clock_(clock), least_(least), most_(most), draws_(seed) {}
 
+    void set_times(Duration least, Duration most) {
+        least_ = least;
+        most_ = most;
+    }
+
     bool submit(port::StorageRequest& request) override {
         using Op = port::StorageRequest::Op;
         const bool is_sync = request.op == Op::kSync || request.op == Op::kSyncDirectory;
@@ -50,8 +55,8 @@ class SlowSync final : public port::Storage {
 
     std::unique_ptr<port::Storage> inner_;
     port::Clock& clock_;
-    const Duration least_;
-    const Duration most_;
+    Duration least_;
+    Duration most_;
     base::Prng draws_;
     std::deque<Held> held_;
 };

@@ -35,6 +35,7 @@ struct ImportOptions {
     std::string dir;
     std::int32_t term_length = cluster::MemberOptions{}.log_term_length;
     std::int32_t mtu = cluster::MemberOptions{}.log_mtu;
+    bool empty_snapshots = false;
     bool json = false;
 };
 
@@ -43,9 +44,13 @@ std::string_view unit_name(const bridge::AeronState::Facts& facts) {
 }
 
 /// The restore prints them.
-std::vector<std::string> needed_settings(const bridge::AeronState::Facts& facts) {
-    return {fmt::format(R"(time-unit = "{}")", unit_name(facts)),
+std::vector<std::string> needed_settings(const bridge::AeronState::Facts& facts, bool empty_snapshots) {
+    std::vector settings{fmt::format(R"(time-unit = "{}")", unit_name(facts)),
         fmt::format(R"(container.app-version = "{}")", base::semantic_version_text(facts.app_version))};
+    if (empty_snapshots) {
+        settings.emplace_back("container.empty-snapshots = true");
+    }
+    return settings;
 }
 
 /// Writes a member's snapshot, and a piece of log in which a history begins.
@@ -99,8 +104,9 @@ class ImportedBackup {
             .term_length = options_.term_length,
             .mtu = options_.mtu,
             .segment_length = std::max(defaults.segment_length, options_.term_length),
-            .services =
-                cluster::ServiceNames{{std::string(bridge::kServiceName)}, needed_settings(facts_)}.text(),
+            .services = cluster::ServiceNames{{std::string(bridge::kServiceName)},
+                needed_settings(facts_, options_.empty_snapshots)}
+                            .text(),
             .branches = {{plan_.history, plan_.cause, place_.position, plan_.time_ns}},
             .applications = {}};
     }
@@ -202,16 +208,16 @@ Status import_member(const ImportOptions& options) {
     const bridge::AeronState::Facts facts = member.state->facts();
     const std::int64_t position = member.snapshot.position;
     const std::int64_t length = member.state->frames().length();
-    const bool has_state = member.state->frames().has_state();
+    if (!member.state->frames().has_state() && !options.empty_snapshots) {
+        return fail(ErrorCode::kGeneric,
+            "onTakeSnapshot wrote nothing, so the service would lose its state: let it write that, and shut the old cluster "
+            "down again, or add --empty-snapshots for a service without state; "
+            R"(see "Write state into each snapshot of a cluster's service" in CHANGELOG.md)");
+    }
     const bool has_led = member.has_led;
     if (const Status written = write_import(options, std::move(member)); !written) {
         return fail(
             written.error().code, "cannot import into " + options.dir + ": " + written.error().message);
-    }
-    if (!has_state) {
-        (void)report(kImportVerb,
-            {ErrorCode::kGeneric,
-                "warning: onTakeSnapshot wrote nothing, so the service starts without state: if it has none, set container.empty-snapshots = true"});
     }
     if (!has_led) {
         (void)report(kImportVerb,
@@ -259,6 +265,8 @@ Run add_cluster_import(CLI::App& cluster) {
         ->type_name("DIR");
     verb->add_flag("--any-role", options->old.takes_any_role,
         "accept a member that is not known to have led, although a follower's timers may fire twice or never");
+    verb->add_flag("--empty-snapshots", options->empty_snapshots,
+        "the service has no state, so accept a snapshot to which it wrote nothing");
     verb->add_option("--dir", options->dir, "an empty or new directory for the backup")
         ->type_name("DIR")
         ->required();

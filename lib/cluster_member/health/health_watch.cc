@@ -172,6 +172,7 @@ void HealthWatch::look(Instant now) {
     look_at_links(now);
     health_.is_suspended = parts_.state.is_suspended();
     health_.snapshot_time_ns = parts_.snapshots.newest_time_ns();
+    health_.is_snapshot_empty = parts_.snapshots.has_started_empty();
     health_.snapshot_failure = parts_.snapshots.failure();
     // A leader copies the snapshots of its followers, so their failures are its own.
     if (health_.snapshot_failure.empty() && parts_.node.role() == raft::Role::kLeader) {
@@ -299,6 +300,13 @@ void HealthWatch::look_at_disk(Instant now) {
     disk_.poll(now);
     health_.disk_free = disk_.free();
     health_.is_disk_low = health_.disk_free >= 0 && health_.disk_free < parts_.options.disk_reserve();
+    // An election takes two votes' time. A quick sync of the log shows that the disk has recovered since.
+    const Duration timeout = parts_.options.election_timeout;
+    const Duration vote = parts_.node.store_time();
+    const bool is_slow =
+        vote * 2 > timeout && (!health_.has_leader || counters_.sync_times().last() * 4 > timeout);
+    health_.slow_vote = is_slow ? vote : Duration{};
+    parts_.links.set_disk_patience(parts_.node.disks_patience() - timeout);
 }
 
 void HealthWatch::look_at_limits() {

@@ -183,16 +183,19 @@ class TimeHistogram {
 
     [[nodiscard]] const TimeCounts<CoarseBuckets>::Counts& counts() const { return times_.counts(); }
     [[nodiscard]] Duration sum() const { return times_.sum(); }
+    [[nodiscard]] Duration last() const { return last_; }
 
   private:
     static constexpr std::int64_t kNothing = INT64_MAX;
 
     void end_sample(Instant now) {
         awaited_ = kNothing;
-        times_.record(now - pace_.since(), pace_);
+        last_ = now - pace_.since();
+        times_.record(last_, pace_);
     }
 
     std::int64_t awaited_ = kNothing;
+    Duration last_{};
     SamplePace pace_;
     TimeCounts<CoarseBuckets> times_;
 };

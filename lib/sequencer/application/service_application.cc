@@ -1,6 +1,8 @@
 #include "fulmar/service_application.h"
 
 #include <algorithm>
+#include <functional>
+#include <stdexcept>
 #include <utility>
 #include <vector>
 
@@ -24,6 +26,15 @@ class HashWriter final : public SnapshotWriter {
   public:
     void write(std::span<const std::byte> record) override { hash = base::digest(record, hash); }
     std::uint64_t hash = 0;
+};
+
+class CallingWriter final : public SnapshotWriter {
+  public:
+    explicit CallingWriter(std::function<void(std::span<const std::byte>)> call) : call_(std::move(call)) {}
+    void write(std::span<const std::byte> record) override { call_(record); }
+
+  private:
+    std::function<void(std::span<const std::byte>)> call_;
 };
 
 }  // namespace
@@ -101,11 +112,19 @@ void ServiceApplication::on_source(const SequencerSource& source, SourceEvent ev
 }
 
 bool ServiceApplication::take_snapshot(SnapshotWriter& writer, std::size_t bytes_wanted) {
-    if (!std::exchange(is_own_written_, true)) {
-        write_own(writer);
+    CallingWriter of_service([&](std::span<const std::byte> record) {
+        if (!std::exchange(is_own_written_, true)) {
+            write_own(writer);
+        }
+        writer.write(record);
+    });
+    const bool is_complete = service_->take_snapshot(of_service, bytes_wanted);
+    // The hash is that of the records, so no check could find the loss.
+    if (is_complete && !std::exchange(is_own_written_, false)) {
+        throw std::runtime_error(
+            "the service's take_snapshot() wrote nothing: let it write at least one record, even for an empty state; "
+            R"(see "Write state into each snapshot of a cluster's service" in CHANGELOG.md)");
     }
-    const bool is_complete = service_->take_snapshot(writer, bytes_wanted);
-    is_own_written_ = !is_complete;
     return is_complete;
 }
 

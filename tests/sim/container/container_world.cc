@@ -12,6 +12,7 @@
 #include "layout/stream_counters.h"
 #include "tests/container/caller.h"
 #include "tests/container/stand_in.h"
+#include "tests/sim/aim.h"
 #include "tests/sim/cluster_host.h"
 #include "tests/sim/sim_process.h"
 #include "tests/sim/world.h"
@@ -39,7 +40,9 @@ enum Event : std::uint8_t {
     kSnapshotInstalled,
     kBurst,
     kEgressShared,
-    kClosedBeforeLeader
+    kClosedBeforeLeader,
+    kSnapshotEmpty,
+    kSlowDisks
 };
 
 constexpr Scheduler::Pace kPace{microseconds(10), microseconds(500)};
@@ -123,6 +126,9 @@ class Run {
             disturb(round);
             run_for(milliseconds(draws_.between(0, 60)));
         }
+        if (aims_at_slow_disks(seed_) && await_answers()) {
+            slow_disks_down();
+        }
         if (await_answers()) {
             settle();
         }
@@ -166,11 +172,12 @@ class Run {
         member.session_timeout = milliseconds(400);
         member.announced_leader_timeout = milliseconds(150);
         member.log_term_length = member.segment_length = 64 * 1024;
-        member.snapshot_interval = draws_.between(20, 80) * 1024;
+        member.snapshot_interval = snapshot_interval_ = draws_.between(20, 80) * 1024;
         member.time_unit = cluster::TimeUnit::kMilliseconds;
         bridge::install(
             member, {.slowest_client =
                             waits_for_slow_clients() ? std::optional<std::int64_t>(1'000'000) : std::nullopt,
+                        .answer_max = 64 * 1024,
                         .snapshot_max = kSnapshotMax});
         calls_.egress_channel = "aeron:udp?endpoint=" + address(members_, 0);
         calls_.term_length = 64 * 1024;
@@ -273,6 +280,9 @@ class Run {
         }
         if (round == 0 && seed_ % 20 == 1) {
             return close_before_leader(*leader());
+        }
+        if (round == 0 && seed_ % 20 == 17) {
+            return write_nothing();
         }
         constexpr std::array kDrawn{kMemberKilled, kMemberKilled, kAllKilled, kContainerKilled,
             kContainerSlow, kContainerSlow, kContainerDoubled, kCut, kCut, kTransfer, kSnapshotFailed};
@@ -421,6 +431,50 @@ class Run {
         std::ranges::for_each(machines_, [&usual](Machine& each) { each.habits = usual; });
     }
 
+    /// A container that starts from such a snapshot has another hash.
+    void write_nothing() {
+        count(kSnapshotEmpty);
+        std::ranges::for_each(machines_, [](Machine& each) { each.habits.writes_nothing = true; });
+        await("three intervals of log", [this, until = hashes_.rbegin()->first + 3 * snapshot_interval_] {
+            return hashes_.rbegin()->first > until;
+        });
+        for (Machine& each : machines_) {
+            kill(each, {});
+            each.habits.writes_nothing = false;
+        }
+    }
+
+    /// Each disk gets a speed of its own. The leader dies, or all members do.
+    void slow_disks_down() {
+        count(kSlowDisks);
+        const Machine* const first = leader();
+        const bool kills_all = draws_.chance(0.5);
+        for (Machine& each : machines_) {
+            const Duration least = milliseconds(draws_.between(26, 60));
+            each.host->set_sync_times(least, least * 3 / 2);
+            if (kills_all || &each == first) {
+                kill(each, milliseconds(draws_.between(0, 300)));
+            }
+        }
+        const auto is_named = [](const Machine& each) {
+            return each.host->member() != nullptr && each.host->member()->health().slow_vote > Duration{};
+        };
+        const auto is_current = [](const Machine& each) {
+            return each.host->member() != nullptr && each.host->member()->health().is_current();
+        };
+        if (!await("naming a slow disk", [&] { return std::ranges::any_of(machines_, is_named); }) ||
+            !await("an election on slow disks", [&] { return std::ranges::all_of(machines_, is_current); }) ||
+            !await_answers()) {
+            return;
+        }
+        const Machine* const elected = leader();
+        const raft::Term term = elected->host->member()->consensus().term();
+        run_for(seconds(1));
+        if (leader() != elected || elected->host->member()->consensus().term() != term) {
+            verdict_.fail("a leader has lost the lead to slow disks");
+        }
+    }
+
     void hang(Machine& machine) {
         count(kContainerHung);
         machine.hangs_until = Instant::never();
@@ -517,6 +571,7 @@ class Run {
     std::vector<std::unique_ptr<Node>> nodes_;  // The caller has the last one.
     std::vector<Machine> machines_;
     ClusterClientOptions calls_;
+    std::int64_t snapshot_interval_ = 0;
     std::unique_ptr<SimProcess> caller_;
     std::unique_ptr<SimProcess> many_callers_;
     std::map<std::int64_t, std::uint64_t> hashes_;  // by position

@@ -39,6 +39,7 @@ enum class HistoryCount : std::uint8_t {
     kBookmarkCut,
     // Only the worlds of together_world.h have the rest.
     kGrownFromOne,
+    kSlowDisks,
     kAdded,
     kRemoved,
     kCutOff,
@@ -72,12 +73,12 @@ inline constexpr std::array<std::string_view, kTogetherCounts> kHistoryCountName
     "log_released", "log_purged", "started_from_members", "all_folders_lost", "standby_diverged",
     "joined_late", "retired", "upgraded", "member_replaced", "place_found", "place_gone", "backup_reached",
     "backup_killed", "recovered", "restored", "batch_shortened", "told_other_history", "bookmark_cut",
-    "grown_from_one", "member_added", "member_removed", "member_cut_off", "restarted_after_failed_sync",
-    "switched_in_place", "handed_over", "hand_over_cancelled", "skipped", "pruned", "restorable_checked",
-    "live_checked", "end_checked", "read_beside_removed", "moved", "taken_over", "taken_over_in_move",
-    "kept_member_promoted", "kept_member_refused", "old_copy_kept", "went_back_to_usable_copy",
-    "old_zone_returned", "denied_zone_suspended", "takeover_interrupted", "rivals_suspended",
-    "writer_awaited"};
+    "grown_from_one", "slow_disks", "member_added", "member_removed", "member_cut_off",
+    "restarted_after_failed_sync", "switched_in_place", "handed_over", "hand_over_cancelled", "skipped",
+    "pruned", "restorable_checked", "live_checked", "end_checked", "read_beside_removed", "moved",
+    "taken_over", "taken_over_in_move", "kept_member_promoted", "kept_member_refused", "old_copy_kept",
+    "went_back_to_usable_copy", "old_zone_returned", "denied_zone_suspended", "takeover_interrupted",
+    "rivals_suspended", "writer_awaited"};
 
 struct HistoryWorldResult {
     std::uint64_t hash = 0;

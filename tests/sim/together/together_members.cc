@@ -121,6 +121,20 @@ void TogetherWorld::fail_sync(ClusterHost& host) {
 }
 
 /// The member ends, and is restarted without a power cut. Its log must then be whole without the cache.
+void TogetherWorld::slow_disks_down() {
+    await("a member leads", [this] { return leader() != nullptr; });
+    for (const auto& host : hosts_) {
+        const Duration least = member_options_.election_timeout + milliseconds(draws_.between(1, 60));
+        host->set_sync_times(least, least * 5 / 4);
+    }
+    if (ClusterHost* const first = leader()) {
+        kill(*first, milliseconds(draws_.between(0, 1'000)), false);
+    }
+    await("slow disks elect a leader", [this] { return leader() != nullptr; });
+    await_service();
+    result_.count(HistoryCount::kSlowDisks);
+}
+
 void TogetherWorld::watch_failing_disk() {
     ClusterHost& host = *failing_.host;
     const cluster::Member* member = host.member();

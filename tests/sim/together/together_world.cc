@@ -114,6 +114,9 @@ void TogetherWorld::live() {
             (void)try_closed_port(
                 {time_, net_, verdict_, members(), [this](Duration time) { run_for(time); }}, plan_.seed);
         });
+    } else if (aims_at_slow_disks(plan_.seed)) {
+        has_trouble_ = false;
+        with_members(3, [this] { slow_disks_down(); });
     }
 }
 

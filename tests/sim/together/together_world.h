@@ -74,6 +74,7 @@ class TogetherWorld : public HistoryWorld {
     void read_beside(ClusterHost& host);
     void fail_sync(ClusterHost& host);
     void watch_failing_disk();
+    void slow_disks_down();
 
     // together_backup.cc
     void prune();

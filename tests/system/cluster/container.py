@@ -16,7 +16,9 @@ from harness.metrics import read
 
 SAMPLE = pathlib.Path(__file__).parents[2] / 'golden/container.tar.xz'
 EMPTY_SAMPLE = SAMPLE.with_name('container-empty.tar.xz')
+SPARE_SAMPLE = SAMPLE.parent / 'release-e29665a5/container-spare.tar.xz'
 SECOND_SAMPLE = SAMPLE.with_name('container-2.tar.xz')
+COUNTING = {'container.empty-snapshots': True}
 
 
 class ContainerTest(SystemTest):
@@ -108,7 +110,7 @@ class State(ContainerTest):
         cluster = self.cluster()
         for member in cluster.members:
             (cluster.folder(member) / 'write-nothing').touch()
-        cluster.start_pairs()
+        cluster.start_pairs(**COUNTING)
         cluster.await_answers()
         cluster.await_whole()
         cluster.snapshot()
@@ -133,131 +135,77 @@ class State(ContainerTest):
         with tarfile.open(sample, 'x:xz') as files:
             files.add(cluster.members[0].dir, '.')
 
-    def test_an_automatic_snapshot_without_state_fails_and_a_commanded_one_counts(self):
+    def test_a_snapshot_without_state_fails_whether_it_is_commanded_or_not(self):
         cluster, member = self.writing_nothing(**{'snapshot-interval': '128k'})
         cluster.start_pairs()
         cluster.await_answers(600)
         self.await_verdict(cluster, member, 'At risk', 'onTakeSnapshot wrote nothing')
-        requests = cluster.settle()['requests']
-        self.restarted(cluster)
-        await_that(lambda: cluster.settle()['requests'] >= requests, 'the state from the log')
-        self.assertIn('loses all earlier state', cluster.fulmar(member, 'cluster', 'snapshot', '--wait').stdout)
-        cluster.snapshot()
-        self.await_verdict(cluster, member, 'wrote nothing to the newest snapshot')
-        self.restarted(cluster)
-        await_that(lambda: 'wrote nothing to the newest snapshot' in cluster.fulmar(member, 'status').stdout, 'the trouble')
-        self.assertEqual(member.status()['log_begin'], 0)
-        self.assertNotIn('whole log is replayed', member.process.output())
-        self.assertEqual(said(cluster.containers[member]).get('requests', 0), 0)
-
-    def test_a_service_with_state_may_say_so_even_after_a_commanded_snapshot(self):
-        cluster, member = self.writing_nothing()
-        cluster.start_pairs()
-        cluster.await_answers()
-        cluster.snapshot()
-        requests = cluster.settle()['requests']
-        self.restarted(cluster, **{'container.empty-snapshots': False})
-        await_that(lambda: cluster.settle()['requests'] >= requests, 'the state from the log')
         self.assert_refused(cluster.fulmar(member, 'cluster', 'snapshot', '--wait'), 1, 'onTakeSnapshot wrote nothing')
+        requests = cluster.settle()['requests']
+        self.restarted(cluster)
+        await_that(lambda: cluster.settle()['requests'] >= requests, 'the state from the log')
+        self.assertEqual(list(pathlib.Path(member.dir).glob('state*')), [])
 
     def test_a_new_member_gets_the_whole_log_if_the_leader_has_passed_over_its_snapshot(self):
         cluster = self.with_empty_snapshot()
         requests = cluster.settle()['requests']
-        self.restarted(cluster, **{'container.empty-snapshots': False})
+        self.restarted(cluster)
         cluster.kill_pairs(new := cluster.members[cluster.leader().id - 1])
-        self.replace(cluster, new, **{'container.empty-snapshots': False})
+        self.replace(cluster, new)
         cluster.await_answers(200)
         self.assertGreater(cluster.settle()['requests'], requests)
         self.assertNotIn('is not used', new.process.stderr)
 
-    def test_a_member_that_has_started_empty_leaves_the_lead_to_those_with_state(self):
-        cluster = self.with_empty_snapshot()
-        cluster.settle()
-        cluster.kill_pairs()
-        empty, late, kept = cluster.members
-        cluster.start_pairs(empty, late)
-        cluster.leader()
-        cluster.start_pairs(kept, **{'container.empty-snapshots': False})
-        await_that(lambda: cluster.leader() is kept, 'the lead of the member with state', 30)
-        self.assert_refused(cluster.fulmar(kept, 'cluster', 'transfer', empty.id), 1, 'has started from an empty snapshot')
-
     def test_a_new_member_that_keeps_its_log_installs_no_empty_snapshot(self):
-        cluster, new = self.behind_empty_snapshots(False, is_new=True)
-        self.await_error(new, 'is not used: the service wrote nothing')
+        cluster, new = self.behind_empty_snapshots(is_new=True)
+        self.await_error(new, 'is not used: onTakeSnapshot wrote nothing')
         self.assertEqual(new.status()['log_begin'], 0)
         cluster.kill_pairs(new)
-        cluster.start_pairs(new)
+        cluster.start_pairs(new, **COUNTING)
         await_that(lambda: new.status()['log_begin'] > 0, 'the install that the error advises', 60)
 
-    def test_a_member_with_another_service_lets_no_empty_snapshot_count(self):
-        cluster = self.cluster(**{'snapshot-interval': '128k'})
-        *right, wrong = cluster.members
-        for member in right:
-            (cluster.folder(member) / 'write-nothing').touch()
-        cluster.start(wrong, services=['echo'])
-        cluster.start_pairs(*right)
-        await_that(lambda: cluster.await_answers() or right[0].status()['log_end'] > 512 << 10, 'four intervals', 60)
-        self.assertEqual([member.status()['log_begin'] for member in right], [0, 0])
-
     def test_a_service_without_state_may_say_so(self):
-        cluster, member = self.writing_nothing(**{'snapshot-interval': '128k', 'container.empty-snapshots': True})
+        cluster, member = self.writing_nothing(**{'snapshot-interval': '128k'}, **COUNTING)
         cluster.start_pairs()
         await_that(lambda: cluster.await_answers() or member.status()['log_begin'] > 0, 'a purge', 60)
 
-    def test_a_service_whose_log_is_already_gone_goes_on_freeing_it(self):
-        """The setting leaves the directories that 0.4.0 left."""
-        def free_log(ends):
-            for each, end in zip(members, ends):
-                await_that(lambda: cluster.await_answers() or each.status()['log_begin'] > end, 'a purge', 90)
+    def test_a_directory_whose_log_is_gone_behind_an_empty_snapshot_opens_and_loses_no_more(self):
+        cluster, member = self.writing_nothing(**{'snapshot-interval': '128k'})
+        cluster.start_pairs(**COUNTING)
+        await_that(lambda: cluster.await_answers() or member.status()['log_begin'] > 0, 'a purge', 90)
+        cluster.kill_pairs()
+        cluster.start_pairs()
+        self.await_verdict(cluster, member, 'has started from a snapshot to which its service wrote nothing')
+        before = member.status()
+        await_that(lambda: cluster.await_answers() or member.status()['log_end'] > before['log_end'] + (400 << 10), 'more log', 90)
+        self.assertEqual([member.status()[key] for key in ('log_begin', 'snapshot')], [before['log_begin'], before['snapshot']])
 
-        def restart():  # The service has state after all, so its own checks would fail.
-            for each in members:
-                each.kill()
-                cluster.containers[each].kill()
-            cluster.start_pairs()
-            cluster.await_whole()
-        cluster = self.cluster(**{'snapshot-interval': '128k'})
-        members = cluster.members
-        for member in members:
-            (cluster.folder(member) / 'write-nothing').touch()
-        cluster.start_pairs(**{'container.empty-snapshots': True})
-        free_log([0] * 3)
-        restart()
-        cluster.snapshot()
-        restart()
-        free_log([each.status()['log_end'] for each in members])
-        self.await_verdict(cluster, cluster.leader(), 'wrote nothing to the newest snapshot')
-
-    def behind_empty_snapshots(self, setting, is_new=False):
+    def behind_empty_snapshots(self, is_new=False):
         """Returns the cluster, and a member with the whole log or with none. The others have purged theirs."""
         cluster = self.cluster(**{'snapshot-interval': '128k'})
         for member in cluster.members:
             (cluster.folder(member) / 'write-nothing').touch()
         whole, *others = cluster.members
-        cluster.start_pairs(*others, **{'container.empty-snapshots': True})
-        cluster.start_pairs(whole, **{'container.empty-snapshots': setting})
+        cluster.start_pairs(*others, **COUNTING)
+        cluster.start_pairs(whole)
         cluster.await_answers()
         cluster.await_whole()
         cluster.kill_pairs(whole)
         end = cluster.leader().status()['log_end']
         await_that(lambda: cluster.await_answers() or all(each.status()['log_begin'] > end for each in others), 'a purge', 90)
         if is_new:
-            self.replace(cluster, whole, **{'container.empty-snapshots': setting})
+            self.replace(cluster, whole)
         else:
-            cluster.start_pairs(whole, **{'container.empty-snapshots': setting})
+            cluster.start_pairs(whole)
         return cluster, whole
 
     def test_a_member_that_keeps_its_log_installs_no_empty_snapshot(self):
-        _, whole = self.behind_empty_snapshots(False)
-        self.await_error(whole, 'is not used: the service wrote nothing')
+        _, whole = self.behind_empty_snapshots()
+        self.await_error(whole, 'is not used: onTakeSnapshot wrote nothing')
         self.assertEqual(whole.status()['log_begin'], 0)
 
-    def test_by_default_a_member_catches_up_by_an_empty_snapshot(self):
-        _, whole = self.behind_empty_snapshots('auto')
-        await_that(lambda: whole.status()['log_begin'] > 0, 'the install', 60)
-
     def write_empty_sample(self):
-        cluster, _ = self.writing_nothing()
+        cluster, _ = self.writing_nothing(**COUNTING)
         cluster.start_pairs()
         cluster.await_answers()
         cluster.snapshot()
@@ -272,8 +220,16 @@ class State(ContainerTest):
         self.assertIn('so the whole log is replayed', member.process.output())
         self.assertEqual(self.versions(cluster, 2), ['7', '7'])
 
+    def test_the_sample_with_a_spare_snapshot_opens_whole(self):
+        cluster, member = self.writing_nothing(**{'snapshot-interval': '128k'})
+        self.unpack(SPARE_SAMPLE, member)
+        cluster.start_pairs()
+        await_that(lambda: cluster.settle()['requests'] == 265, 'all stored requests')
+        self.assertEqual(list(pathlib.Path(member.dir).glob('state.*')), [])
+        cluster.await_answers()
+
     def write_second_sample(self):
-        cluster, _ = self.writing_nothing()
+        cluster, _ = self.writing_nothing(**COUNTING)
         cluster.start_pairs()
         cluster.await_answers()
         cluster.snapshot()
@@ -287,7 +243,8 @@ class State(ContainerTest):
         cluster, member = self.writing_nothing()
         self.unpack(SECOND_SAMPLE, member)
         cluster.start_pairs(**{'container.app-version': '0.0.3'})
-        self.assertEqual(self.versions(cluster, 2), ['2', '3'])
+        self.assertEqual(self.versions(cluster, 3), ['1', '2', '3'])
+        self.assertIn('so the whole log is replayed', member.process.output())
 
     def test_a_replayed_term_keeps_its_version(self):
         cluster = self.serving(1)
@@ -317,12 +274,12 @@ class State(ContainerTest):
             (cluster.folder(member) / 'write-nothing').touch()
         odd, *others = cluster.members
         cluster.start_pairs(*others)
-        cluster.start(odd, **{'container.empty-snapshots': True})
+        cluster.start(odd, **COUNTING)
         cluster.await_answers()
         cluster.start_container(odd)
         cluster.await_answers(600)
         for member in others:
-            self.await_error(member, 'is not used: the service wrote nothing')
+            self.await_error(member, 'is not used: onTakeSnapshot wrote nothing')
             self.assertEqual(member.status()['log_begin'], 0)
 
     def test_a_cluster_is_not_whole_before_its_new_leader_has_heard_from_all(self):
@@ -371,25 +328,26 @@ class SmallDisks(ContainerTest):
         finally:
             run(['umount', '--lazy', member.dir])
 
-    def test_by_default_one_small_disk_lets_all_members_free_their_log(self):
-        cluster = self.cluster(**{'snapshot-interval': '128k'})
-        for member in cluster.members:
-            (cluster.folder(member) / 'write-nothing').touch()
-        with self.small_disk(cluster.members[1]) as small:
+    def test_requests_wait_when_the_room_runs_out_and_go_on_with_more(self):
+        cluster, member = self.writing_nothing(**{'snapshot-interval': '128k'})
+        with self.small_disk(member, '2m'):
             cluster.start_pairs()
-            await_that(lambda: cluster.await_answers(200) or all(each.status()['log_begin'] for each in cluster.members),
-                       'a purge', 120)
-            self.assertGreater(small.status()['log_end'], 1 << 20)
-            self.await_verdict(cluster, small, 'wrote nothing to the newest snapshot')
+            cluster.await_answers()
+            await_that(lambda: cluster.fulmar(member, 'status').stdout.startswith('Stopped'), 'the wait', 90, member.process)
+            self.await_verdict(cluster, member, 'no snapshot succeeds, so requests wait')
+            self.assertEqual(member.status()['log_begin'], 0)
+            answered = await_that(lambda: (state := said(cluster.containers[member]))['timers'] == 0 and state['requests'], 'a pause')
+            run(['mount', '-o', 'remount,size=32m', member.dir])
+            await_that(lambda: said(cluster.containers[member])['requests'] > answered + 50, 'more requests', 40, member.process)
 
     def move_to_small_disk(self, member, size):
         shutil.move(member.dir, saved := f'{self.scratch}/saved')
         self.enterContext(self.small_disk(member, size))
         shutil.copytree(saved, member.dir, dirs_exist_ok=True)
 
-    def beyond_a_small_disk(self, **settings):
+    def beyond_a_small_disk(self):
         """Returns a member that is down, with a small disk, and the others, whose whole log does not fit there."""
-        cluster = self.cluster(**{'snapshot-interval': '512k'}, **settings)
+        cluster = self.cluster(**{'snapshot-interval': '512k'})
         for member in cluster.members:
             (cluster.folder(member) / 'write-nothing').touch()
         cluster.start_pairs()
@@ -400,63 +358,15 @@ class SmallDisks(ContainerTest):
         cluster.caller.kill()
         self.assertEqual(cluster.leader().status()['log_begin'], 0)
         self.move_to_small_disk(small, '2m')
-        return cluster, small, [member for member in cluster.members if member is not small]
-
-    def test_by_default_a_member_with_a_small_disk_returns_to_a_quiet_cluster(self):
-        cluster, small, others = self.beyond_a_small_disk()
-        cluster.start(small)
-        await_that(lambda: small.status()['log_end'] > 3 << 20, 'the install', 60, small.process)
-        for member in others:
-            trouble = f"member {member.id}'s Java service wrote nothing to the newest snapshot"
-            await_that(lambda: trouble in cluster.fulmar(member, 'status').stdout, trouble)
-            self.await_error(member, f'now free its log, because member {small.id} ')
-        await_that(lambda: 'has started without any earlier state' in cluster.fulmar(others[0], 'status').stdout, 'the loss')
-
-    def test_a_member_with_a_small_disk_returns_although_no_quorum_is_left(self):
-        cluster, small, others = self.beyond_a_small_disk()
-        leader = cluster.leader()
-        cluster.kill_pairs(*others)
-        cluster.start(leader)
-        cluster.start(small)
-        cluster.start_container(leader)
-        await_that(lambda: small.status()['commit'] > 3 << 20, 'a quorum', 60, small.process)
+        return cluster, small
 
     def test_a_member_waits_for_room_while_the_others_keep_their_log(self):
-        cluster, small, _ = self.beyond_a_small_disk(**{'container.empty-snapshots': False})
+        cluster, small = self.beyond_a_small_disk()
         cluster.start(small)
         await_that(lambda: 'no room to catch up' in cluster.fulmar(small, 'status').stdout, 'the trouble', 20, small.process)
         run(['mount', '-o', 'remount,size=32m', small.dir])
         await_that(lambda: small.status()['log_end'] > 3 << 20, 'the catch-up', 60, small.process)
         self.assertEqual(small.status()['log_begin'], 0)
-
-    def test_a_member_that_fits_behind_a_snapshot_with_state_lets_no_empty_one_count(self):
-        cluster = self.serving(**{'snapshot-interval': '128k'})
-        cluster.kill_pairs(small := cluster.members[cluster.leader().id - 1])
-        others = [member for member in cluster.members if member is not small]
-        await_that(lambda: cluster.await_answers() or cluster.leader().status()['log_begin'] > 1 << 20, 'a purge', 120)
-        cluster.kill_pairs(*others)
-        for member in others:
-            (cluster.folder(member) / 'write-nothing').touch()
-        cluster.start_pairs(*others)
-        spares = [pathlib.Path(member.dir, 'state.spare') for member in others]
-        await_that(lambda: cluster.await_answers() or all(spare.exists() for spare in spares), 'the spares', 60)
-        cluster.caller.kill()
-        with_state = max(member.status()['snapshot'] for member in others)
-        self.move_to_small_disk(small, '4m')
-        cluster.start(small)
-        await_that(lambda: small.status()['commit'] == cluster.leader().status()['commit'], 'the install', 60, small.process)
-        self.assertEqual([member.status()['snapshot'] for member in cluster.members], [with_state] * 3)
-
-    def test_a_restart_after_each_snapshot_fills_no_small_disk(self):
-        cluster, member = self.writing_nothing(**{'snapshot-interval': '1m'})
-        with self.small_disk(member):
-            for position in 1 << 20, 2 << 20:
-                cluster.start_pairs()
-                await_that(lambda: cluster.await_answers() or member.status()['snapshot'] >= position, 'a snapshot', 90)
-                cluster.settle()
-                if position == 1 << 20:
-                    cluster.kill_pairs()
-            await_that(lambda: member.status()['log_begin'] > 0, 'a purge')
 
 
 class Outages(ContainerTest):
@@ -563,6 +473,14 @@ class Mistakes(ContainerTest):
         cluster.containers[member] = first
         cluster.settle()
 
+    def test_an_answer_beyond_an_eighth_of_the_logs_term_ends_the_session_and_changes_no_state(self):
+        cluster = self.serving()
+        (order := cluster.folder(cluster.leader()) / 'answer-long').touch()
+        await_that(lambda: 'does not fit the response channel' in said(cluster.caller).get('end', ''), 'the reason')
+        order.unlink()
+        cluster.await_answers()
+        cluster.settle()
+
     def test_commands_and_queries_are_refused(self):
         cluster = self.serving(1)
         for words in (('put', 'a', 'b'), ('get', 'a')):
@@ -627,6 +545,7 @@ class Mistakes(ContainerTest):
         self.assertIn("'app-version' belongs under [container]", run([*start, '--config', file]).stderr)
         for words, reason in ((('--services', 'kv'), 'runs alone'), (('--sequencer.enabled', 'true'), 'runs alone'),
                               (('--container.app-version', '1.256.0'), 'three numbers'),
+                              (('--container.empty-snapshots', 'auto'), 'in CHANGELOG.md'),
                               (('--container.archive-stream', 105), 'has another use')):
             self.assert_refused(run([*start, *words]), 2, reason)
 

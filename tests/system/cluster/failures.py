@@ -1,5 +1,6 @@
 """A query or a snapshot that fails ends no member."""
 import os
+import pathlib
 
 from harness import await_that, main
 from harness.cluster_rig import MEMBERS, ClusterTest
@@ -27,6 +28,16 @@ class Failures(ClusterTest):
         self.assertIn('this is no number', asked.stderr)
         await_that(lambda: sum(self.counter(member, FAILED_QUERIES) or 0 for member in MEMBERS) == 1, 'it is counted')
         self.assertEqual(len(self.all_status()), 3)
+
+    def test_a_snapshot_without_a_record_fails(self):
+        leader = self.leader()
+        pathlib.Path(self.trigger + '.empty').touch()
+        self.verb(leader, 'snapshot')
+        for member in set(MEMBERS) - {leader}:
+            await_that(lambda: 'cluster service 0 wrote nothing' in self.nodes[member].stderr, 'the reason', 15, self.nodes[member])
+            self.assertEqual([name for name in os.listdir(self.directory(member)) if name.endswith('.snapshot')], [])
+        os.unlink(self.trigger + '.empty')
+        self.snapshot()
 
     def test_a_record_that_is_too_long_fails_one_snapshot(self):
         leader = self.leader()

@@ -1,6 +1,6 @@
 // A cluster's service for tests of failures and of time. It answers each command with the cluster's time.
 // A query throws, and a snapshot has a record that is too long while the file of its settings exists.
-// With the settings `throw` it does not start.
+// It has none while a file with that name and `.empty` exists. With the settings `throw` it does not start.
 #include <cstdint>
 #include <stdexcept>
 #include <string>
@@ -26,6 +26,9 @@ class FaultyService final : public ClusterService {
         throw std::invalid_argument("this is no number");
     }
     bool take_snapshot(SnapshotWriter& writer, std::size_t /*bytes_wanted*/) override {
+        if (::access((trigger_ + ".empty").c_str(), F_OK) == 0) {
+            return true;
+        }
         writer.write(std::vector<std::byte>(::access(trigger_.c_str(), F_OK) == 0 ? 1'100'000 : 1));
         return true;
     }

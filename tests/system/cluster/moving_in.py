@@ -179,6 +179,16 @@ class Import(SystemTest):
         self.service[0] = 999
         self.assert_not_imported('the catalog lacks it')
 
+    def test_an_empty_snapshot_is_imported_only_for_a_service_without_state(self):
+        def empty_snapshot():  # The service's only frame becomes padding.
+            self.patch(f'archive/{self.service[0]}-0.rec', 320 + 6, bytes(2))
+        empty_snapshot()
+        self.assert_not_imported('onTakeSnapshot wrote nothing', '--empty-snapshots')
+        empty_snapshot()
+        self.assertEqual(self.attempt('--empty-snapshots').returncode, 0)
+        restored = run([FULMAR, 'backup', 'restore', self.new, '--to', 'end', f'--member=0={self.scratch}/member'])
+        self.assertIn('container.empty-snapshots = true', restored.stdout, restored.output())
+
     def test_the_old_directories_take_no_backup(self):
         self.new = self.old / 'cluster/../archive/new'
         self.assert_not_imported('inside an old directory')

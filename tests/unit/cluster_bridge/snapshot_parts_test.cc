@@ -81,13 +81,11 @@ TEST_CASE("bridge: frames that are cut short or exceed the MTU are refused") {
     CHECK(frames.length() == 128);
 }
 
-TEST_CASE("bridge: a stored snapshot lacks state unless it was commanded or the service wrote to it") {
-    CHECK(may_lack_state(record_with<HeadRecord>({}), false));
-    CHECK_FALSE(may_lack_state(record_with<HeadRecord>(record_with<cluster::SnapshotCommanded>({})), false));
-    CHECK(may_lack_state(record_with<FramesRecord>(marker(2)), true));
-    CHECK(may_lack_state(record_with<NumbersRecord>({}), true));
-    CHECK_FALSE(may_lack_state(record_with<FramesRecord>(with_bytes(marker(2), frame_of(Message(1)))), true));
-    CHECK_FALSE(may_lack_state(record_with<FramesRecord>(marker(2)), false));
+TEST_CASE("bridge: only the frames that the service has written hold state") {
+    CHECK_FALSE(holds_state(record_with<HeadRecord>({})));
+    CHECK_FALSE(holds_state(record_with<FramesRecord>(marker(2))));
+    CHECK_FALSE(holds_state(record_with<NumbersRecord>({})));
+    CHECK(holds_state(record_with<FramesRecord>(with_bytes(marker(2), frame_of(Message(1))))));
 }
 
 TEST_CASE("bridge: an event that comes before its timer's request drops that request, but no later one") {

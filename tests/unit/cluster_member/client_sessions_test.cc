@@ -203,6 +203,18 @@ TEST_CASE("client sessions: a client with too many answers gets those that fit, 
     CHECK(reader.reason.starts_with("16 MiB of answers waited"));
 }
 
+TEST_CASE("client sessions: no message follows one that is too long for its client") {
+    SessionScene at;
+    const SessionId id = at.connect();
+    for (const std::size_t length : {std::size_t{8}, std::size_t{12} << 20, std::size_t{8}}) {
+        at.sessions().post<SessionMessageHeader>(
+            id, [](auto& /*header*/) {}, Bytes(length));
+    }
+    at.run(milliseconds(50));
+    CHECK(at.heard<SessionMessageHeader>(id) == 1);
+    CHECK(at.end_of(id).starts_with("TOO_LONG: "));
+}
+
 TEST_CASE("client sessions: a new leader tells a client of a close that it may have missed") {
     SessionScene at;
     ClientSessions& sessions = at.sessions();
@@ -213,12 +225,31 @@ TEST_CASE("client sessions: a new leader tells a client of a close that it may h
         sessions.close(opening.id, CloseReason::kServiceAction);
     }
     SUBCASE("the last leader has closed it") {
-        sessions.note_closed(opening, 0);
+        sessions.note_closed(opening, CloseReason::kServiceAction, 0);
         sessions.tell_closed(seconds(5).ns);
         sessions.tell_closed(seconds(5).ns);
     }
+    SUBCASE("it has timed out, and its client goes on") {
+        sessions.note_closed(opening, CloseReason::kTimeout, 0);
+        sessions.tell_closed(0);
+        for (const SessionId id : {opening.id, opening.id, opening.id + 1}) {
+            at.offer(
+                id, encode<SessionKeepAlive>([id](auto& to) { to.template set<"clusterSessionId">(id); }));
+        }
+    }
+    SUBCASE("its client sends a command after a long time") {
+        sessions.note_closed(opening, CloseReason::kServiceAction, 0);
+        sessions.tell_closed(seconds(31).ns);
+        at.offer(
+            opening.id, encode<Command>([&](auto& to) { to.template set<"clusterSessionId">(opening.id); }));
+    }
+    SUBCASE("it has timed out, and its client is gone") {
+        sessions.note_closed(opening, CloseReason::kTimeout, 0);
+        sessions.tell_closed(0);
+        expected = 0;
+    }
     SUBCASE("that was long ago") {
-        sessions.note_closed(opening, 0);
+        sessions.note_closed(opening, CloseReason::kServiceAction, 0);
         sessions.tell_closed(seconds(31).ns);
         expected = 0;
     }

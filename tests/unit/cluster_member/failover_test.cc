@@ -186,6 +186,27 @@ TEST_CASE("fail-over: a leader is elected although all four followers take thems
     CHECK(scene.await_answer().ns <= (scene.options.election_timeout * 3).ns);
 }
 
+TEST_CASE("fail-over: slow disks elect a leader and keep it, and the members name them") {
+    for (const int members : {3, 5}) {
+        for (const Duration sync_time : {milliseconds(60), milliseconds(300)}) {
+            ClusterScene scene(members);
+            const int successor = await_successor(scene);
+            scene.sync_time = sync_time;
+            SUBCASE("all are slow") {}
+            SUBCASE("the first candidate is quick") {
+                scene.quick_member = successor;
+            }
+            scene.set_stopped(scene.serving(), true);
+            const int leader = scene.await_leader();
+            const raft::Term term = scene.member(leader).consensus().term();
+            scene.run(seconds(2));
+            CHECK(scene.serving() == leader);
+            CHECK(scene.member(leader).consensus().term() == term);
+            CHECK((scene.member(leader).health().slow_vote > Duration{}) == (leader != scene.quick_member));
+        }
+    }
+}
+
 TEST_CASE("fail-over: the leader names another successor when its first one falls behind") {
     ClusterScene scene(3);
     scene.await_leader();

@@ -64,6 +64,44 @@ TEST_CASE("raft node: a leader that is late and unreachable is replaced before t
     }
 }
 
+TEST_CASE("raft node: a candidate waits for its own disk, and as long again for the others'") {
+    Alone at;
+    at.pass(milliseconds(200));
+    at.hear(1, 1, VoteReply{.is_pre = true, .is_granted = true});
+    const Ready vote = at.ready();
+    at.pass(seconds(1));
+    at.keep(vote);
+    at.pass(seconds(2));
+    at.hear(1, 1, VoteReply{.is_granted = true});
+    CHECK(at.node.role() == Role::kLeader);
+    CHECK(at.node.store_time() == seconds(1));
+}
+
+TEST_CASE("raft node: elections take longer from the third failure on, until a leader has lasted") {
+    Alone at;
+    const auto lose_election = [&at] {
+        while (at.node.role() != Role::kPreCandidate) {
+            at.pass(milliseconds(1));
+        }
+        at.hear(1, at.node.term() + 1, VoteReply{.is_pre = true, .is_granted = true});
+        at.keep(at.ready());
+        const Instant began = at.now;
+        while (at.node.role() == Role::kCandidate) {
+            at.pass(milliseconds(1));
+        }
+        return at.now - began;
+    };
+    for (const std::int64_t timeouts : {1, 1, 2, 4, 8}) {
+        const Duration took = lose_election();
+        CHECK((took >= milliseconds(100) * timeouts && took <= milliseconds(150) * timeouts));
+    }
+    for (int beat = 0; beat < 50; ++beat) {
+        at.hear(1, at.node.term(), Heartbeat{.round = 1});
+        at.pass(milliseconds(20));
+    }
+    CHECK(lose_election() <= milliseconds(150));
+}
+
 TEST_CASE("raft node: a leader that hears no quorum asks its furthest follower to campaign") {
     Alone at;
     at.lead();

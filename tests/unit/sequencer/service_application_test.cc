@@ -102,6 +102,21 @@ TEST_CASE("service_application: a service's running hash is the application's, w
     }
 }
 
+TEST_CASE("service_application: a snapshot fails if the service writes nothing to it") {
+    struct Stub final : ClusterService {
+        void on_message(const ClusterMessage& /*message*/, ClusterServiceContext& /*context*/) override {}
+        [[nodiscard]] bool take_snapshot(SnapshotWriter& /*writer*/, std::size_t /*bytes_wanted*/) override {
+            return true;
+        }
+        [[nodiscard]] Status load_snapshot(std::span<const std::byte> /*record*/) override { return Done{}; }
+    };
+    struct Unused final : SnapshotWriter {
+        void write(std::span<const std::byte> /*record*/) override { FAIL("it has written a record"); }
+    } writer;
+    ServiceApplication application(std::make_unique<Stub>());
+    CHECK_THROWS_WITH((void)application.take_snapshot(writer, 1), doctest::Contains("wrote nothing"));
+}
+
 TEST_CASE("service_application: the running hash changes when the service only sets a timer") {
     struct Alarms final : ClusterService {
         void on_message(const ClusterMessage& message, ClusterServiceContext& context) override {
