@@ -127,7 +127,7 @@ constexpr std::array kTimeUnitWords{Word<TimeUnit>{cluster::kTimeUnitNames[0], T
 
 constexpr std::array kLevelWords{Word<Level>{"1", Level::kFirst}, Word<Level>{"2", Level::kHistory},
     Word<Level>{"3", Level::kFast}, Word<Level>{"4", Level::kRepair}, Word<Level>{"5", Level::kInbox},
-    Word<Level>{"6", Level::kLimits}};
+    Word<Level>{"6", Level::kLimits}, Word<Level>{"7", Level::kCautions}};
 
 constexpr std::array kAuthenticatorWords{Word<bool>{"file", false}, Word<bool>{"ipc", true}};
 
@@ -405,8 +405,8 @@ void add_sequencer(SettingTable& table, NodeOptions& o) {
         "How long gateways wait for a writing application that has no replica left; after that their "
         "messages are refused until a replica returns or the application is halted");
     table.add({"sequencer.on-divergence"}, o.sequencer.on_divergence, Words<OnDivergence>{kDivergenceWords},
-        "What an application does when exactly half of its replicas differ from the order: go on "
-        "(continue) or wait for an operator (hold). It always waits when more differ. Must be the same on "
+        "What an application does when exactly half of its replicas differ from the order: wait for "
+        "an operator (hold), or go on with answers that may be wrong (continue). It always waits when more differ. Must be the same on "
         "all members");
 }
 

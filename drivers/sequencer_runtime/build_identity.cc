@@ -1,5 +1,6 @@
 #include "drivers/sequencer_runtime/build_identity.h"
 
+#include <array>
 #include <cstring>
 #include <link.h>
 #include <span>
@@ -43,14 +44,14 @@ std::uint64_t identity_of(const dl_phdr_info& object) {
 }  // namespace
 
 std::string build_identity() {
-    std::uint64_t sum = 0;  // The order in which libraries are loaded does not count.
+    std::array<std::uint64_t, 2> sums{};  // The order in which libraries are loaded does not count.
     ::dl_iterate_phdr(
         [](dl_phdr_info* object, std::size_t, void* to) {
-            *static_cast<std::uint64_t*>(to) += identity_of(*object);
+            static_cast<std::uint64_t*>(to)[*object->dlpi_name == '\0' ? 0 : 1] += identity_of(*object);
             return 0;
         },
-        &sum);
-    return std::to_string(sum);
+        sums.data());
+    return std::to_string(sums[0]) + " on " + std::to_string(sums[1]);
 }
 
 }  // namespace fulmar::drivers

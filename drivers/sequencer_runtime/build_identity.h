@@ -6,7 +6,7 @@
 
 namespace fulmar::drivers {
 
-/// Returns a digest of the program and its loaded libraries. Each counts by the build id that its linker has
+/// Returns `PROGRAM on LIBRARIES`, with a digest for each. A file counts by the build id that its linker has
 /// given it, or else by the length and the time of its file.
 [[nodiscard]] std::string build_identity();
 

@@ -56,9 +56,9 @@ void ReplicaFlags::add_snapshot_flags() {
         "Neither load snapshots from the members nor send them any; without --snapshots, replay the whole order at each start");
     command_
         .add_option("--start", start_,
-            "Where the application begins if the cluster does not know it yet: at the oldest index that is kept, or now")
+            "Where the application begins if the cluster does not know it yet: at the first index, which must still be kept, at the oldest index that is kept, or now")
         ->capture_default_str()
-        ->one_of({"oldest", "now"});
+        ->one_of({"first", "oldest", "now"});
     command_
         .add_time("--snapshot-interval", interval_s_,
             "Time between two snapshots in the folder, such as 30s or 5m; a number alone counts seconds")
@@ -82,7 +82,7 @@ void ReplicaFlags::add_snapshot_flags() {
 void ReplicaFlags::add_role_flags() {
     command_
         .add_option("--halt-status", halt_status_,
-            "Exit status after `fulmar sequencer halt` or `retire` (default: 1; with a cluster file the process stays until it is stopped, so that no supervisor undoes the halt)")
+            "Exit status after `fulmar sequencer halt` or `retire` (default: 1; with a cluster file a retired process stays until it is stopped, so that no supervisor starts it again with an empty state)")
         ->in_range(0, 255);
     command_.add_flag(
         "--standby", is_standby_, "Compute the same, and write nothing before `fulmar sequencer promote`");
@@ -91,8 +91,8 @@ void ReplicaFlags::add_role_flags() {
             "Be a standby while the member whose driver it uses has no vote, and write from then on")
         ->excludes({"--standby"});
     command_.add_flag("--await-switch", options_.awaits_switch,
-        "While another version is active, stay empty until `fulmar sequencer switch` hands over to this one (default with a cluster file)");
-    command_.add_flag("--no-await-switch", runs_beside_,
+        "While another version is active, stay empty until `fulmar sequencer switch` hands over to this one (default)");
+    command_.add_flag("--no-await-switch", options_.runs_beside,
         "Before the application's first switch, run beside another version, and take over when that has ended");
     command_.add_flag("--optional", options_.is_optional,
         "Gateways neither wait for this application nor are refused because of it; give it to all replicas");
@@ -113,10 +113,6 @@ std::optional<int> ReplicaFlags::parse(std::span<const std::string> arguments) {
             "--check-snapshots compares the application's state hash, and it has none: define one");
         return 2;
     }
-    if (halt_status_ == kRestartStatus) {
-        print_error_line(
-            "warning: --halt-status 75 also means \"start me again\", so a supervisor cannot tell a halt from that: choose another, such as 3");
-    }
     return std::nullopt;
 }
 
@@ -125,10 +121,12 @@ Result<FollowerOptions> ReplicaFlags::apply(ClientOptions& driver) const {
     FULMAR_TRY_VOID(connection_.apply(driver, options.sequencer));
     FULMAR_TRY_VOID(rehearsal_->decoding().check());
     options.canary = rehearsal_->is_canary();
-    // Released command lines have no cluster file, and keep their meaning (lib/decisions/0105).
-    options.awaits_switch = options.awaits_switch || (connection_.file && !runs_beside_ && !options.canary);
+    options.awaits_switch =
+        options.awaits_switch || (connection_.file && !options.runs_beside && !options.canary);
     options.writes = !is_standby_ && !awaits_vote_;
-    options.start = start_ == "now" ? FirstIndex::kNow : FirstIndex::kOldest;
+    options.start = start_ == "now"      ? FirstIndex::kNow
+                    : start_ == "oldest" ? FirstIndex::kOldest
+                                         : FirstIndex::kFirst;
     options.snapshot_interval = seconds(interval_s_);
     options.waits_for_cluster = timeout_s_ == 0;
     if (timeout_s_ > 0) {
@@ -150,11 +148,11 @@ PollingWishes ReplicaFlags::wishes() const {
     return {.cpu = cpu_.value_or(file.cpu), .idle = idle_};
 }
 
-std::optional<int> ReplicaFlags::halt_status() const {
+std::optional<int> ReplicaFlags::halt_status(bool is_retired) const {
     if (halt_status_ != kNotGiven) {
         return halt_status_;
     }
-    return connection_.file ? std::nullopt : std::optional(1);
+    return is_retired && connection_.file ? std::nullopt : std::optional(1);
 }
 
 }  // namespace fulmar::drivers

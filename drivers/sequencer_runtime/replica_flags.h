@@ -45,8 +45,8 @@ class ReplicaFlags {
     [[nodiscard]] PollingWishes wishes() const;
     [[nodiscard]] bool awaits_vote() const { return awaits_vote_; }
     [[nodiscard]] bool is_json() const { return is_json_; }
-    /// The exit status after a halt, or nothing if the process must outlive it.
-    [[nodiscard]] std::optional<int> halt_status() const;
+    /// The exit status after a halt or a retirement, or nothing if the process must outlive it.
+    [[nodiscard]] std::optional<int> halt_status(bool is_retired) const;
 
   private:
     static constexpr int kNotGiven = -1;
@@ -63,7 +63,7 @@ class ReplicaFlags {
     std::int64_t timeout_s_ = 0;
     std::int64_t interval_s_ = 60;
     std::int64_t check_timeout_s_ = 30;
-    std::string start_ = "oldest";
+    std::string start_ = "first";
     std::optional<std::string> cpu_;
     std::string idle_;
     int halt_status_ = kNotGiven;
@@ -71,7 +71,6 @@ class ReplicaFlags {
     bool wants_no_checks_ = false;
     bool is_standby_ = false;
     bool awaits_vote_ = false;
-    bool runs_beside_ = false;
     bool is_json_ = false;
 };
 

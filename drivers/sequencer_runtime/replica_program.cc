@@ -7,6 +7,7 @@
 #include "drivers/output/output.h"
 #include "drivers/sequencer_runtime/process_checker.h"
 #include "drivers/sequencer_runtime/snapshot_folder.h"
+#include "sequencer/client/replica/replica_start.h"
 
 namespace fulmar::drivers {
 namespace {
@@ -91,7 +92,7 @@ std::optional<int> ReplicaProgram::begin(Application& application, SnapshotCheck
     }
     const std::string party = "replica " + options_.group + "/" + follower_options_.replica;
     PollingWishes wishes = flags_->wishes();
-    wishes.rests = may_await_switch_ = follower_options_.awaits_switch;
+    wishes.rests = may_await_switch_ = sequencer::awaits_switch(follower_options_);
     if (const Status placed = client_.place(std::move(wishes), party, driver.on_error); !placed) {
         return print_failure(placed.error());
     }
@@ -184,9 +185,9 @@ std::optional<int> ReplicaProgram::on_failure() {
     if (reason != EndReason::kHalted && reason != EndReason::kRetired) {
         return leave(1);
     }
-    // A start ends a halt, and many supervisors restart a process after any exit status. So a halted one may
-    // stay. It leaves its driver, whose end must not end it either.
-    const std::optional<int> status = leave(flags_->halt_status());
+    // A start ends a retirement, and many supervisors restart a process after any exit status. So a retired
+    // one may stay. It leaves its driver, whose end must not end it either.
+    const std::optional<int> status = leave(flags_->halt_status(reason == EndReason::kRetired));
     if (!status) {
         print_error_line("this process does nothing until it is stopped or restarted");
     }

@@ -27,8 +27,10 @@ class PruneStake {
 
     /// Whether that stretch or the whole backup would lose its newest state of the application.
     [[nodiscard]] bool forbids(std::size_t at, std::int64_t position) const {
-        // Without snapshots it would hold the whole log for ever. The members give up on it too.
-        if (!application_.facts.takes_snapshots || application_.retired_by <= position) {
+        // Without snapshots it holds the whole log. The members do that only for a required application too.
+        const bool gives_way =
+            !application_.facts.takes_snapshots && (!application_.facts.is_required || rules_.is_optional());
+        if (gives_way || application_.retired_by <= position) {
             return false;
         }
         // If an open hand-over succeeds, only the snapshot at its beginning is of use.

@@ -172,6 +172,8 @@ enum class Plant : int {
     kCutOffListed,         ///< a restore lists a snapshot that depends on a change which it cuts off
     kSingleKillParks,      ///< one death in an event is taken for a witness
     kParkedHalfWay,        ///< a replica parks after it has handled a part of the entry
+    kParkedBeyondBranch,   ///< a reader that stops just after a cut keeps the former history's id
+    kRestartEndsHalt,      ///< any replica that starts ends a halt
     kUncheckedOffered,     ///< a snapshot that no fresh instance has loaded counts as checked
     kWrittenTwice,         ///< an output is written again after going back to the former version
     kQuickestHandsOver,    ///< a hand-over takes the state of the quickest replica

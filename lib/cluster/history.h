@@ -18,15 +18,16 @@ namespace fulmar::cluster {
 
 /// The kinds of entries that the log may hold. A member ends when it meets a level that it does not know.
 enum class Level : std::uint16_t {
-    kFirst = 1,    ///< the entries of the first releases
-    kHistory = 2,  ///< and histories, claims, and applications' snapshots
-    kFast = 3,     ///< and the members may commit and store in ways that older builds do not expect
-    kRepair = 4,   ///< and the ways out of an application's bugs, and the authors of commands
-    kInbox = 5,    ///< and every member serves gateways' inboxes, and knows the role of tenants
-    kLimits = 6,   ///< and operators' limits on gateways
+    kFirst = 1,     ///< the entries of the first releases
+    kHistory = 2,   ///< and histories, claims, and applications' snapshots
+    kFast = 3,      ///< and the members may commit and store in ways that older builds do not expect
+    kRepair = 4,    ///< and the ways out of an application's bugs, and the authors of commands
+    kInbox = 5,     ///< and every member serves gateways' inboxes, and knows the role of tenants
+    kLimits = 6,    ///< and operators' limits on gateways
+    kCautions = 7,  ///< and the builds that are halted, and the hand-overs that are doubted
 };
 
-inline constexpr Level kNewestLevel = Level::kLimits;
+inline constexpr Level kNewestLevel = Level::kCautions;
 
 /// A random number. It is zero at Level::kFirst, where a history has no identity.
 struct HistoryId {

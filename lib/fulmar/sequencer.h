@@ -168,6 +168,8 @@ class Gateway {
 enum class FirstIndex : std::uint8_t {
     kOldest,  ///< the oldest index that the members keep
     kNow,     ///< the end of the order
+    /// The first index. If the members have removed it, the follower ends with EndReason::kLogPurged.
+    kFirst,
 };
 
 /// The options of Follower::join().
@@ -192,29 +194,33 @@ struct FollowerOptions {
     /// If true, an observer registers its applications with the cluster. The members then keep the
     /// applications' snapshots and the log after them. Replicas that have a name always register.
     bool registers = false;
-    FirstIndex start = FirstIndex::kOldest;  ///< where a new application begins to read
+    FirstIndex start = FirstIndex::kFirst;  ///< where a new application begins to read
     /// Receives a line every few seconds while a large snapshot is fetched or loaded.
     std::function<void(std::string_view)> on_progress{};
     /// If true, the follower rehearses on the live order (fulmar/rehearsal.h), and reports its findings to
     /// the leader. It never writes, regardless of `writes`. It needs a `replica` name, and `snapshots` must
     /// be empty.
     bool canary = false;
-    /// If true, a replica whose version is not the active one waits with an empty state, until `fulmar
-    /// sequencer switch` hands the state over to it. The option matters only before an application's first
-    /// switch. After that, such replicas always wait.
+    /// A replica whose version is not the active one waits with an empty state, until `fulmar sequencer
+    /// switch` hands the state over to it. If this is true, an observer waits too, and the follower ends if
+    /// the cluster's level has no switches.
     bool awaits_switch = false;
     /// If true, gateways neither wait for the application nor are refused because of it. The log records this
     /// setting once all running replicas of the application agree on it.
     bool is_optional = false;
     /// The id of this build. If an event has crashed a replica, a replica with the same id parks (stops and
     /// waits) before that event. A replica with another id tries the event once. By default the id is derived
-    /// from the program's binary and libraries.
+    /// from the program's binary and libraries. A replica with another id also ends a halt, unless the ids
+    /// differ only after ` on `, where the default one has the libraries.
     std::string build{};
     /// If true, a writing replica handles messages before they are committed, so that a request and its
     /// answer share one disk sync. This works only on the leader's media driver. If a new leader drops such a
     /// message, the follower ends with EndReason::kMustRestart. The applications of an eager replica must
     /// therefore have no effects outside the order.
     bool is_eager = false;
+    /// If true, a replica does not wait for the application's first switch. It runs beside the active
+    /// version, and takes over when the writers of that one are gone, or silent for two seconds.
+    bool runs_beside = false;
 };
 
 /// Runs one or more applications on the thread that polls. They are called in the order in which they were
@@ -276,8 +282,8 @@ inline constexpr int kRestartStatus = 75;
 /// The main() of a program that runs one application; `--help` lists its flags. It waits for the media driver
 /// and the cluster. `--check-snapshots` turns on the checks of follow_checked(). The result is:
 /// - 0 after SIGINT or SIGTERM, 1 after a failure, and kRestartStatus if the state must be discarded;
-/// - the value of `--halt-status` after an operator's halt or retire. The default is 1, but with a cluster
-///   file the default is to wait for a signal, so that no supervisor restarts the program;
+/// - the value of `--halt-status` after an operator's halt or retire. The default is 1, but a retired replica
+///   with a cluster file waits for a signal, so that no supervisor starts it again with an empty state;
 /// - with `--replay`, the verdict of replay() (fulmar/rehearsal.h).
 int follow(std::string_view group, std::uint32_t version, Application& application, int argc, char** argv);
 

@@ -85,10 +85,7 @@ health::Troubles troubles_of(const ApplicationFacts& of) {
                 .when("mild", !of.is_awaited);
             break;
         case ApplicationState::kHalted:
-            add(Kind::kHalted)
-                .when("standby", of.has_standby)
-                .when("idle", of.can_be_retired)
-                .when("needed", of.is_awaited);
+            add(Kind::kHalted).when("idle", of.can_be_retired).when("needed", of.is_awaited);
             return found;
     }
     if (of.has_diverged && of.state != ApplicationState::kHeld) {

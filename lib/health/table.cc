@@ -18,7 +18,8 @@ constexpr std::string_view kClaimRemedy =
     "--members {members}>|{?backup}see that `fulmar backup run` runs and keeps up|"
     "{?lost}{?idle}only a replica with a later snapshot in its folder can still run|"
     "{?lost}keep its replicas running until one has taken a snapshot|"
-    "{?unregistered}run a replica that takes snapshots|see that a replica runs and can take a snapshot]]"
+    "{?unregistered}run a replica that takes snapshots|"
+    "see that a replica runs and can take a snapshot, which one with --from-start cannot]]"
     "[[{?idle}; if it is gone for good, give up its state with <sequencer retire {subject}>]]";
 
 constexpr auto kTable = std::to_array<KindRow>({
@@ -100,9 +101,10 @@ constexpr auto kTable = std::to_array<KindRow>({
         "free space on it[[{?member}|; <sequencer status> names it]]"},
     {Kind::kRetentionShortened, "retention_shortened", kWarning, kCluster,
         "fulmar_sequencer_retention_shortened", "FulmarRetentionShortened",
-        "the members keep {kept} of log, which is less than `sequencer.retention`[[ ({wanted}), because "
+        "[[{?only_copy}no backup has the log, and the members delete it before `sequencer.retention`|"
+        "the members keep {kept} of log, which is less than `sequencer.retention`]][[ ({wanted}), because "
         "they have room for {room}]]",
-        "raise `sequencer.log-max`, free disk space, or lower the retention"},
+        "[[{?only_copy}start `fulmar backup run`, ]]raise `sequencer.log-max`, free disk space, or lower the retention"},
     {Kind::kSourceIdsLow, "source_ids_low", kWarning, kCluster, "fulmar_sequencer_source_ids",
         "FulmarSourceIdsLow", "{taken} of the 65,535 source ids are taken, and none is ever reused",
         "let gateways and applications open under names that they have had before"},
@@ -308,9 +310,10 @@ constexpr auto kTable = std::to_array<KindRow>({
         "hand-over[[ after index {index}]]",
         "check the state, and restore the backup to that index if it is wrong; <sequencer continue {subject}> accepts it"},
     {Kind::kHalted, "halted", kWarning, kApplication, "fulmar_sequencer_application_state",
-        "FulmarApplicationHalted", "{it} is halted, so gateways' messages get no answer from it",
-        "to go on, [[{?standby}let a standby write with <sequencer promote {subject}>|"
-        "restart its replicas]]"
+        "FulmarApplicationHalted",
+        "[[replica '{replica}' of {it} waits, because its build was halted|"
+        "{it} is halted, so gateways' messages get no answer from it]]",
+        "to go on, deploy another build, or let this one write again with <sequencer continue {subject}>"
         "[[{?idle}; if it is gone for good, give up its state with <sequencer retire {subject}>]]"},
     {Kind::kStarting, "starting", kWarning, kApplication, "fulmar_troubles", "FulmarTroubleLasts",
         "{it} has no replica that has caught up yet",
@@ -343,15 +346,14 @@ constexpr auto kTable = std::to_array<KindRow>({
         "FulmarReplicaDiverged",
         "[[replica '{replica}' of {it} differs from the active version at index {index}|"
         "{it} has a replica that has diverged, and writes nothing until it is restarted]]",
-        "[[if that is meant, start it with --await-switch and run <sequencer switch {subject} --to "
+        "[[if that is meant, start it without --no-await-switch and run <sequencer switch {subject} --to "
         "{version}>|start a corrected build in its place; <sequencer status> names it]]"},
     {Kind::kOverloaded, "overloaded", kWarning, kApplication, "fulmar_troubles", "FulmarTroubleLasts",
         "{it} is overloaded, so gateways wait, and refuse requests that would be late[[; '{sender}' sends the most]]",
         "send less, or make its handlers quicker[[, or protect the others with <sequencer limit {sender} --rate {rate} --to {subject}>]]"},
     {Kind::kAnswerLoop, "answer_loop", kWarning, kApplication, "fulmar_troubles", "FulmarTroubleLasts",
         "{it} and [['{other}'|another application]] answer each other without end",
-        "replace its replicas with a corrected build; until then, stop their supervisor and run "
-        "<sequencer halt {subject}>"},
+        "replace its replicas with a corrected build; until then, run <sequencer halt {subject}>"},
     {Kind::kNoFeed, "no_feed", kCritical, kApplication, "fulmar_troubles", "FulmarTroubleLasts",
         "{it} is a gateway that the feed does not reach, so it gets no answers",
         "check that UDP passes both ways between its machine and the members' feed ports, also in packets of "
@@ -417,7 +419,7 @@ constexpr auto kTable = std::to_array<KindRow>({
     {Kind::kLogFull, "log_full", kCritical, kApplication, "fulmar_sequencer_claim", "FulmarClaimNearLimit",
         "the log is full until {it} has a new snapshot[[, since it has reached {limit}]]; gateways' "
         "messages are held, and then refused",
-        "see that a replica runs and can take one, or start a corrected build if that fails; if it is gone "
+        "see that a replica runs without --from-start and can take one, or start a corrected build if that fails; if it is gone "
         "for good, give up its state with <sequencer retire {subject}>"},
     {Kind::kBackupSilent, "backup_silent", kWarning, kApplication, "fulmar_troubles", "FulmarTroubleLasts",
         "{it} has not reported for {time}",
@@ -429,8 +431,7 @@ constexpr auto kTable = std::to_array<KindRow>({
         "needed, remove it with `fulmar backup prune`"},
     {Kind::kSnapshotsUnusable, "snapshots_unusable", kWarning, kApplication, "fulmar_sequencer_snapshots",
         "FulmarSnapshotsNotKept",
-        "{it} [[(version {version}) ]]has no usable snapshots[[ ({reason})]], so it cannot start again once"
-        " the log is purged",
+        "{it} [[(version {version}) ]]has no usable snapshots[[ ({reason})]], so it needs its whole log to start again",
         "implement or fix take_snapshot and load_snapshot, which are save and load in Python and Java; if its state was only empty, the leader will ask again"},
     {Kind::kSnapshotsFailing, "snapshots_failing", kWarning, kApplication, "fulmar_sequencer_snapshots",
         "FulmarSnapshotsNotKept", "the last snapshot of {it} has failed, and the leader will ask again",

@@ -643,7 +643,7 @@ tests:
           - exp_labels: {severity: warning, cluster: "0", name: engine}
             exp_annotations:
               summary: Application engine is halted, so gateways' messages get no answer from it.
-              description: Restart its replicas, or let a standby write with `fulmar sequencer promote engine --dir DRIVER-DIR`.
+              description: Deploy another build, or let this one write again with `fulmar sequencer continue engine --dir DRIVER-DIR`.
   - interval: 5s
     input_series:
       - {series: 'fulmar_sequencer_replicas_diverged{instance="a",cluster="0",member="1",name="engine"}', values: '0x12 1x24'}
@@ -816,8 +816,8 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, cluster: "0"}
             exp_annotations:
-              summary: Sequencer 0 keeps its log for less than the retention that is set.
-              description: Raise `log-max`, free disk space, or lower `retention`.
+              summary: Sequencer 0 keeps its log for less than its retention.
+              description: Run a backup, raise `log-max`, free disk space, or lower `retention`.
   - interval: 5s
     input_series:
       - {series: 'fulmar_sequencer_source_ids{instance="a",cluster="0",member="1"}', values: '52427x12 52428x24'}

@@ -422,7 +422,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: Application {{ $labels.name }} is halted, so gateways' messages get no answer from it.
-          description: Restart its replicas, or let a standby write with `fulmar sequencer promote {{ $labels.name }} --dir DRIVER-DIR`.
+          description: Deploy another build, or let this one write again with `fulmar sequencer continue {{ $labels.name }} --dir DRIVER-DIR`.
       - alert: FulmarReplicaDiverged
         expr: fulmar_sequencer_replicas_diverged > 0
         labels: {severity: warning}
@@ -506,8 +506,8 @@ groups:
         for: 30s
         labels: {severity: warning}
         annotations:
-          summary: Sequencer {{ $labels.cluster }} keeps its log for less than the retention that is set.
-          description: Raise `log-max`, free disk space, or lower `retention`.
+          summary: Sequencer {{ $labels.cluster }} keeps its log for less than its retention.
+          description: Run a backup, raise `log-max`, free disk space, or lower `retention`.
       - alert: FulmarSourceIdsLow
         expr: max without (instance, member) (fulmar_sequencer_source_ids) >= 52428
         labels: {severity: warning}

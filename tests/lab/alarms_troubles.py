@@ -205,6 +205,7 @@ def full_log(world):
     await_that(lambda: world.order_status()['inputs'] != 'taken', 'a hold', 60, gateway)
     gateway.kill()
     yield
+    world.command('sequencer', 'continue', 'counter')
     world.start_replica('a')
 
 

@@ -82,8 +82,9 @@ for unit in {UNITS}; do timeout 300 sh -c "until systemctl is-active $unit.servi
 HALT = f"""
 replica=$(pid_of fulmar-replica@prod.bank.v1)
 fulmar sequencer halt bank --cluster prod --timeout 120
-until fulmar sequencer status --cluster prod --timeout 120 | grep 'gone, halted'; do sleep 1; done
-test "$replica" = "$(pid_of fulmar-replica@prod.bank.v1)"
+until journalctl -u fulmar-replica@prod.bank.v1 | grep 'has halted this build'; do sleep 1; done
+test "$replica" != "$(pid_of fulmar-replica@prod.bank.v1)"
+fulmar sequencer status --cluster prod --timeout 120 | grep 'gone, halted'
 fulmar cluster shutdown {LAST} --cluster prod --timeout 120
 until [ "$(ssh {ADDRESSES[LAST]} systemctl is-active fulmar-node@prod)" = inactive ]; do sleep 1; done
 systemctl is-enabled fulmar-node@prod fulmar-replica@prod.bank.v1

@@ -80,14 +80,17 @@ int run_observer(int argc, char** argv) {
     FollowerOptions options{.writes = false, .waits_for_cluster = true};
     std::string names;
     std::uint32_t registers = 1;
+    std::uint32_t begins_oldest = 0;
     CommandLine command("Prints for each application, once it is live: NAME COUNT ORIGIN.");
     command.add("--dir", driver.dir, "The driver's directory");
     command.require("--members", options.sequencer.members, "0=host:port,1=host:port,...");
     command.require("--names", names, "The applications, separated by commas");
     command.add("--snapshots", options.snapshots, "A folder for snapshots");
     command.add("--registers", registers, "0: it does not register");
+    command.add("--oldest", begins_oldest, "1: it may begin at the oldest index");
     command.parse(argc, argv);
     stop_on_signal();
+    options.start = begins_oldest != 0 ? FirstIndex::kOldest : options.start;
     options.registers = registers != 0;
     options.sequencer.on_error = [](const Error& error) { drivers::print_error_line(error.message); };
     const auto client = Client::connect(std::move(driver)).value();

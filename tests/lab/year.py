@@ -86,6 +86,7 @@ class Life:
                 site.lose_disk(member)
                 site.cluster.start(member)
                 site.take_in(member)
+        site.operate('sequencer', 'continue', 'auditor')
         with self._replicas:
             auditor.start()
         site.await_ready('auditor/a')

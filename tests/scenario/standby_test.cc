@@ -121,11 +121,12 @@ TEST_CASE_FIXTURE(UntilVoteScene, "standby: it writes once its member has a vote
         CHECK(writes(standby));
     }
     SUBCASE("after a halt") {
-        writer.process.die(seconds(60));  // Its restart would end the halt.
+        writer.process.die(seconds(60));
         REQUIRE(execute({.verb = sequencer::ControlVerb::kHalt}) == "");
         give_vote();
         CHECK_FALSE(writes(standby));
-        CHECK(writes(live(learner, "fresh")));
+        REQUIRE(execute({.verb = sequencer::ControlVerb::kContinue}) == "");
+        run_for(seconds(1));
         CHECK(writes(standby));
     }
 }

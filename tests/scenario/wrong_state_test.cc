@@ -133,8 +133,15 @@ class BankScene : public SequencerStage {
         bank(started).replay_rest = milliseconds(100);
         REQUIRE(run_until([&] { return bank(started).core.index() > 0; }, seconds(5)));
     }
+    /// Lets another member lead, and hear the replicas.
+    void elect() {
+        const int former = leader();
+        REQUIRE(member(former).operators().on_verb(cluster::OperatorVerb::kTransfer, (former + 1) % 3));
+        run_for(seconds(3));
+        REQUIRE(leader() != former);
+    }
     void launch_heir() {
-        (void)launch({.replica = "new", .awaits_switch = true}, 2);
+        (void)launch({.replica = "new"}, 2);
         run_for(seconds(1));
     }
     /// Gives the leader a command, which is about the bank unless it has a name.
@@ -335,7 +342,7 @@ TEST_CASE_FIXTURE(BankScene, "wrong state: a switch does not wait for a writer t
         outcome.refusal.starts_with("the hand-over needs the state of the writer 'a'"), outcome.refusal);
 }
 
-TEST_CASE_FIXTURE(BankScene, "wrong state: a standby hands over without a writer, and a late one checks it") {
+TEST_CASE_FIXTURE(BankScene, "wrong state: only a promoted standby hands over, and a late writer checks it") {
     const Started a = live({.replica = "a"});
     const Started s = live({.replica = "s", .writes = false});
     REQUIRE(ask() == 99);
@@ -346,14 +353,11 @@ TEST_CASE_FIXTURE(BankScene, "wrong state: a standby hands over without a writer
         is_wrong = true;
         bank(s).balance = 30;
     }
-    const auto warns = [this] {
-        return outcome_of({.verb = ControlVerb::kPlanChecks, .version = 2})
-                   .unchecked.find("no writer is live") != std::string::npos;
-    };
-    CHECK_FALSE(warns());
-    bank(a).busy_until = clock_of(kClients) + seconds(25);
+    bank(a).busy_until = clock_of(kClients) + seconds(28);
     run_for(seconds(17));
-    CHECK(warns());
+    const std::string refusal = execute({.verb = ControlVerb::kSwitch, .version = 2});
+    CHECK_MESSAGE(refusal.find("sequencer promote bank") != std::string::npos, refusal);
+    REQUIRE(execute({.verb = ControlVerb::kPromote}) == "");
     REQUIRE(outcome_of({.verb = ControlVerb::kSwitch, .version = 2}) == sequencer::ControlOutcome{});
     REQUIRE(clock_of(kClients) < bank(a).busy_until);
     CHECK(ask() == (is_wrong ? 30 : 99));
@@ -361,14 +365,60 @@ TEST_CASE_FIXTURE(BankScene, "wrong state: a standby hands over without a writer
     // The writer of the former version ends when it has read the switch.
     REQUIRE(run_until([&] { return !a.process.take_end().empty(); }, seconds(15)));
     a.process.die(seconds(3600));
-    run_for(seconds(2));
+    elect();
     REQUIRE(shows(health::Kind::kHandOverDoubted) == is_wrong);
     if (is_wrong) {
         CHECK(words_of(health::Kind::kHandOverDoubted).find("its writer 'a'") != std::string::npos);
         CHECK(execute({ControlVerb::kContinue}) == "");
-        run_for(seconds(2));
+        elect();
         CHECK_FALSE(shows(health::Kind::kHandOverDoubted));
     }
+}
+
+TEST_CASE_FIXTURE(BankScene, "bank: one of two replicas that differ gives no further answer") {
+    const Started a = live({.replica = "a"});
+    const Started b = live({.replica = "b"});
+    bank(b).balance = 30;
+    pause(a, milliseconds(60));
+    (void)ask();
+    REQUIRE(run_until([this] { return shows(health::Kind::kHeld); }, seconds(2)));
+    CHECK(ask() == 0);
+}
+
+TEST_CASE_FIXTURE(BankScene, "bank: another version does not take over while the active one pauses") {
+    const Started a = live({.replica = "a"});
+    REQUIRE(ask() == 99);
+    const Started next = launch({.replica = "next"}, 2);
+    run_for(seconds(1));
+    bank(a).busy_until = clock_of(kClients) + seconds(8);
+    run_for(seconds(4));
+    CHECK(ask() == 0);
+    CHECK(bank(next).core.index() == 0);
+}
+
+TEST_CASE_FIXTURE(BankScene, "bank: a halt outlasts restarts and elections") {
+    const Started a = live({.replica = "a", .build = "faulty on one library"});
+    REQUIRE(ask() == 99);
+    REQUIRE(execute({ControlVerb::kHalt}) == "");
+    REQUIRE(run_until([&] { return a.process.take_end().contains("has halted it"); }, seconds(1)));
+    (void)launch({.replica = "b", .build = "faulty on another library"});
+    (void)live({.replica = "s", .writes = false, .build = "faulty"});
+    elect();
+    CHECK(ask() == 0);
+    CHECK(execute({ControlVerb::kPromote}).contains("sequencer continue bank"));
+    SUBCASE("until the operator continues") {}
+    SUBCASE("and another build ends it only for itself") {
+        const Started corrected = live({.replica = "c", .build = "corrected"});
+        CHECK(ask() == 99);
+        corrected.process.die(seconds(3600));
+        elect();
+        CHECK(ask() == 0);
+        CHECK(words_of(health::Kind::kHalted).contains("waits, because its build was halted"));
+    }
+    REQUIRE(execute({ControlVerb::kContinue}) == "");
+    await_live(a);
+    CHECK(ask() == 99);
+    CHECK_FALSE(shows(health::Kind::kHalted));
 }
 
 TEST_CASE_FIXTURE(BankScene, "bank: nobody is advised to halt it while its only replica catches up") {

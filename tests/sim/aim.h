@@ -112,6 +112,18 @@ namespace fulmar::sim {
     return seed % 5 == 3;
 }
 
+/// An operator halts the application, and its replicas and their host restart.
+[[nodiscard]] constexpr bool aims_at_halt(std::uint64_t seed) {
+    return seed % 16 == 2;
+}
+/// The cluster is restored to a request at which the application throws, which is mostly inside a batch.
+[[nodiscard]] constexpr bool aims_at_restore_to_fault(std::uint64_t seed) {
+    return seed % 16 == 6;
+}
+/// One of two writers answers wrongly.
+[[nodiscard]] constexpr bool aims_at_even_dispute(std::uint64_t seed) {
+    return seed % 16 == 10;
+}
 /// A lone replica answers wrongly and then throws, so each replay diverges before it ends.
 [[nodiscard]] constexpr bool aims_at_diverged_throw(std::uint64_t seed) {
     return seed % 512 == 0;

@@ -313,6 +313,9 @@ constexpr std::array kBugs{
     PlantRow{Plant::kSingleKillParks, "single-kill-parks", "one death in an event is taken for a witness"},
     PlantRow{
         Plant::kParkedHalfWay, "parked-half-way", "a replica parks after it has handled a part of the entry"},
+    PlantRow{Plant::kParkedBeyondBranch, "parked-beyond-branch",
+        "a reader that stops just after a cut keeps the former history's id"},
+    PlantRow{Plant::kRestartEndsHalt, "restart-ends-halt", "any replica that starts ends a halt"},
     PlantRow{Plant::kUncheckedOffered, "unchecked-offered",
         "a snapshot that no fresh instance has loaded counts as checked"},
     PlantRow{Plant::kWrittenTwice, "written-twice",

@@ -66,6 +66,9 @@ class SequencerOperators(SequencerTest):
         self.assert_refused(gateway, 1, "an operator has halted 'asker'")
         self.assert_done(self.halt('counter', *operator))
         self.assert_refused(replica, 1, "'counter' ended at index", 'an operator has halted it')
+        self.assert_refused(self.peer('ask', '--count', 100, *trader), 1, "an operator has halted 'asker'")
+        for name in ('counter', 'asker'):
+            self.assert_done(self.control('continue', name, *operator))
         self.peer('count', '--replica', 'a', *trader).await_line('live at index', 30)
         again = self.peer('ask', '--count', 100, *trader)
         self.assertEqual(again.wait(60), 0, again.output())
@@ -204,7 +207,7 @@ class SequencerOperators(SequencerTest):
         await_that(lambda: (self.source('counter') or {}).get('replicas'), 'an open name', 30, replica)
         self.assert_done(self.halt('counter', *operator))
         self.assert_refused(self.peer('count', '--replica', 'b', *operator), 1, '`sequencer.logins`')
-        self.peer('count', '--replica', 'c', *trader).await_line('live at index', 30)
+        self.peer('count', '--replica', 'c', '--build', 'corrected', *trader).await_line('live at index', 30)
 
     def test_a_supervisor_can_tell_a_halt_from_a_failure(self):
         self.members_with_operator()
@@ -218,6 +221,7 @@ class SequencerOperators(SequencerTest):
         self.assert_done(self.halt('counter', *operator))
         for status, process in halted.items():
             self.assert_refused(process, status, 'an operator has halted it')
+        self.assert_done(self.control('continue', 'counter', *operator))
         failing = replica('r0', 0)
         self.clients.stop()
         self.assertEqual(failing.wait(60), 1, failing.output())

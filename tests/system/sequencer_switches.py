@@ -24,7 +24,7 @@ class Switches(SequencerTest):
                            '--replica', name, *args])
 
     def waiting(self, build, name):
-        replica = self.begin(build, name, '--await-switch')
+        replica = self.begin(build, name)
         await_that(lambda: 'waits for `fulmar sequencer switch' in replica.stderr, 'it waits', 30, replica)
         return replica
 
@@ -138,11 +138,11 @@ class Switches(SequencerTest):
     def test_an_inactive_version_neither_writes_nor_holds(self):
         self.members()
         old = self.live('1,1', 'old')
-        others = [self.live('2,2', name) for name in 'ab']
+        others = [self.live('2,2', name, '--no-await-switch') for name in 'ab']
         self.assertEqual(self.ask(), '1 v1')
         await_that(lambda: self.status().count('differs from the active version at') == 2, 'both are named')
         self.assertEqual((self.ask(), self.source('counter')['state']), ('2 v1', 'running'))
-        self.refused('--await-switch', 'switch', '--to', 2)
+        self.refused('--no-await-switch', 'switch', '--to', 2)
         self.waiting('2,2', 'c')
         self.assertEqual((self.switch(2), self.ask()), ('by hand-over', '3 v2'))
         self.assertEqual([each.wait() for each in (old, *others)], [RESTART] * 3)
@@ -196,7 +196,7 @@ class Switches(SequencerTest):
     def test_a_version_that_has_not_differed_takes_over_without_a_switch(self):
         self.members()
         old = self.live('1,1', 'old')
-        self.live('2,2', 'new')
+        self.live('2,2', 'new', '--no-await-switch')
         old.stop()
         self.assertEqual((self.ask(), self.source('counter')['active_version']), ('1 v2', 2))
 

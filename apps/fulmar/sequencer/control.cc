@@ -289,15 +289,15 @@ CallResult<ControlOutcome> give_sequencer_command(
 
 Run add_sequencer_continue(CLI::App& sequencer) {
     auto* verb = sequencer.add_subcommand("continue",
-        "release an application that is held because its replicas differ, or let parked replicas try again");
+        "end a halt, release an application that is held because its replicas differ, or let parked replicas try again");
     auto options = add_control_options(*verb);
     add_name(*verb, "APPLICATION", options->command.name, "the name under which its replicas write")
         ->required();
     verb->footer(
-        "An application is held when more of its replicas differ from the order than agree with it; `fulmar\n"
+        "A halted application or gateway may write again, with the same build.\n"
+        "An application is held when at least half of its replicas differ from the order; `fulmar\n"
         "sequencer status` names them. From this command on the order stands as it is: the replicas that agree\n"
         "with it write again, and those that differ write nothing. `fulmar sequencer halt` ends all of them instead.\n"
-        "If as many differ as agree, the application runs on but takes no snapshots until this command.\n"
         "If none agrees, those that differ write again. A corrected build passes the accepted answers at each start.");
     options->command.wants_explanation = true;
     return run_control(std::move(options), ControlVerb::kContinue, "continue");
@@ -310,8 +310,8 @@ Run add_sequencer_halt(CLI::App& sequencer) {
     add_name(*verb, "SOURCE", options->command.name, "the name, as `fulmar sequencer status` shows it")
         ->required();
     verb->footer(
-        "The programs that write under the name are notified and stop. A program that opens the name again\n"
-        "may write: a gateway in a new epoch, an application's replicas from where they stopped. The members\n"
+        "The programs that write under the name are notified and stop. They stay out when they start again, until\n"
+        "`fulmar sequencer continue`. Another build of an application ends the halt too. The members\n"
         "keep the application's snapshots and log; `fulmar sequencer retire` gives those up.");
     return run_control(std::move(options), ControlVerb::kHalt, "halt");
 }
@@ -434,7 +434,7 @@ Run add_sequencer_switch(CLI::App& sequencer) {
     auto* cancel = verb->add_flag("--cancel")->description("end an open hand-over")->excludes(dry_run);
     verb->footer(
         "It switches in place if all running replicas can act as both versions, and nothing pauses. Otherwise\n"
-        "they hand a snapshot over to replicas that were started with --await-switch. Gateways wait meanwhile,\n"
+        "they hand a snapshot over to the waiting replicas of that version. Gateways wait meanwhile,\n"
         "and the leader cancels the hand-over after --timeout. If the active version is parked, the switch\n"
         "takes effect there. If it has written nothing, you can go back even though it cannot start. If the only\n"
         "writer is catching up, the command waits for as long as that one makes progress.");

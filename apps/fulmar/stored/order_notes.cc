@@ -52,6 +52,15 @@ std::string note_of(const sbe::Decoder<sequencer::Limited>& entry) {
         "{} {}", entry.data<"name">(), limit_text(entry.get<"rate">(), entry.data<"application">()));
 }
 
+std::string note_of(const sbe::Decoder<sequencer::CautionChanged>& entry) {
+    const sequencer::Caution caution = sequencer::caution_in(entry);
+    return fmt::format("application {} has {} halted builds, and {}", entry.get<"application">(),
+        caution.halted_builds.size(),
+        caution.doubted_by.empty() ? "no doubted hand-over"
+                                   : fmt::format("'{}' doubts its hand-over after index {}",
+                                         caution.doubted_by, caution.doubted_at));
+}
+
 std::string note_of(const sbe::Decoder<sequencer::Released>& entry) {
     return fmt::format("the log is released up to index {}", entry.get<"atIndex">());
 }

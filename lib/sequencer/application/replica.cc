@@ -20,7 +20,8 @@ Replica::Replica(std::string_view group, std::uint32_t version, Application& app
       states_({application, timers_, outbox_}, agreement_, guard_, rules_) {}
 
 void Replica::halt() {
-    guard_.end(EndReason::kHalted, halted_at_, "an operator has halted it; start it again when it may write");
+    guard_.end(EndReason::kHalted, halted_at_,
+        "an operator has halted it; if you start it again, it waits for `fulmar sequencer continue`");
 }
 
 void Replica::retire(std::uint64_t index) {

@@ -24,7 +24,9 @@ namespace fulmar::sequencer {
 
 /// An operator has run `fulmar sequencer halt`.
 [[nodiscard]] inline Ending halted(const std::string& name) {
-    return {EndReason::kHalted, "an operator has halted '" + name + "'; open it again when it may write"};
+    return {EndReason::kHalted,
+        "an operator has halted '" + name +
+            "'; open it again after `fulmar sequencer continue`: see \"Halts last\" in CHANGELOG.md"};
 }
 
 /// The cluster has lost a part of its order, perhaps with messages that it had acknowledged.

@@ -112,7 +112,9 @@ void HistoryGuard::on_checked(Instant now, std::int64_t position) {
     } else {
         const HistoryCheck::Passed& passed = check_->passed();
         are_members_older_ = passed.is_unchecked;
-        history_ = history_.is_set() ? history_ : passed.history;
+        // A reader may stop between a branch and the entry that names the new history.
+        const bool keeps_own = history_.is_set() && FULMAR_PLANTED(kParkedBeyondBranch);
+        history_ = passed.history.is_set() && !keeps_own ? passed.history : history_;
         trusted_term_ = std::max(passed.newest_term, next_term_);
         confirmed_at_ = now;
         set_hold(Hold::kNone);

@@ -188,7 +188,7 @@ ControlledAction Leader::on_opening(std::span<const std::byte> message) {
     }
     const SourceState* source = applied_.find(name);
     const bool is_closing = source != nullptr && !source->is_gone && !order_->is_open(source->id);
-    if (order_->is_opening(name) || is_closing) {
+    if (order_->is_opening(name) || is_closing || applied_.index() < halted_at_) {
         // The log has an event about this name that must be applied first.
         return ControlledAction::kAbort;
     }
@@ -211,8 +211,13 @@ ControlledAction Leader::on_opening(std::span<const std::byte> message) {
             return *action == ControlledAction::kContinue ? refuse() : *action;
         }
     }
-    auto denial = openings_.judge(
-        *opening, source, cluster::name_holder(session->is_tenant ? session->owner : "", session->principal));
+    const auto holder = cluster::name_holder(session->is_tenant ? session->owner : "", session->principal);
+    auto denial = openings_.judge(*opening, source, holder);
+    const std::optional<bool> is_halted = denial ? false : is_kept_out(*opening, source, holder);
+    if (!is_halted) {
+        return refuse();  // The writer asks again.
+    }
+    denial = *is_halted ? Openings::halted() : denial;
     if (const auto terms = sbe::Decoder<OpenFor>::decode(tail); terms && !denial) {
         denial = Openings::judge_terms(*terms, opening->get<"openId">(), source,
             history_ != nullptr ? history_->id() : cluster::HistoryId{});
@@ -413,6 +418,7 @@ Instant Leader::next_due(Instant now) const {
 
 void Leader::begin_leading(Instant now) {
     order_.emplace(applied_);
+    halted_at_ = 0;
     reports_.clear();
     admission_.on_elected(now);
     admission_.queues().on_turn([this](SourceId gateway) {
@@ -446,6 +452,10 @@ bool Leader::append_gone(const SourceState& source, GoneReason reason) {
     });
     if (is_appended) {
         order_->on_gone(source.id);
+        if (reason == GoneReason::kHalted) {
+            halted_at_ = order_->index();
+            owes_tick_ = true;  // Replicas end at the next event.
+        }
     }
     return is_appended;
 }

@@ -133,6 +133,17 @@ class Leader {
 
     /// Ends the writers of a source. Returns nothing if the caller must try again later.
     [[nodiscard]] std::optional<Status> halt(std::string_view name);
+    /// Logs the end of a source's halt. Returns false if the caller must try again later.
+    [[nodiscard]] bool end_halt(const SourceState& source) {
+        return order_ && !order_->is_opening(source.id) && append_gone(source, GoneReason::kSilent);
+    }
+    /// Whether the source's halt keeps this principal out. A halt frees the name for all others.
+    [[nodiscard]] bool is_halted_for(const SourceState& source, std::span<const std::byte> principal) const;
+    /// From now on it decides which replicas a halt keeps out. It outlives this object's use.
+    void set_switches(SwitchHandler& switches) {
+        switches_ = &switches;
+        instructions_.set_switches(switches);
+    }
     [[nodiscard]] ReplicaInstructions& instructions() { return instructions_; }
 
     // ---- for status, counters and warnings
@@ -273,6 +284,9 @@ class Leader {
     void tell_recipient(cluster::SessionId session, SourceId application);
     [[nodiscard]] ControlledAction on_recipient(std::span<const std::byte> message);
     [[nodiscard]] bool is_retired(const SourceState& source) const;
+    /// Whether a halt keeps this writer out. Returns nothing until its replica's build is known.
+    [[nodiscard]] std::optional<bool> is_kept_out(const sbe::Decoder<Opened>& opening,
+        const SourceState* source, std::span<const std::byte> principal) const;
     [[nodiscard]] std::string why_away(const SourceState& application) const;
     /// Returns the `awaited` of a Refused event.
     [[nodiscard]] std::string_view awaited_text(SourceId to, RefusalReason reason);
@@ -309,6 +323,8 @@ class Leader {
     const OrderState& applied_;
     const cluster::History* history_ = nullptr;
     const Claims* claims_ = nullptr;
+    const SwitchHandler* switches_ = nullptr;
+    std::uint64_t halted_at_ = 0;  ///< the index of the last halt that this leader has appended
     bool is_superseded_ = false;
     bool is_suspended_ = false;
     bool owes_tick_ = false;            ///< An entry without an index waits for its Tick.

@@ -1,5 +1,6 @@
 // How a sequencer's leader keeps applications apart: their own gateways, their list, and their loops.
 #include "base/printable.h"
+#include "sequencer/leader/control/switch_handler.h"
 #include "sequencer/leader/leader.h"
 #include "sequencer/order/everybody.h"
 #include "sequencer/order/overload_schema.h"
@@ -9,6 +10,23 @@ namespace fulmar::sequencer {
 
 bool Leader::is_retired(const SourceState& source) const {
     return source.is_halted && claims_ != nullptr && claims_->is_retired(source.name);
+}
+
+bool Leader::is_halted_for(const SourceState& source, std::span<const std::byte> principal) const {
+    const Retirement* retirement = claims_ != nullptr ? claims_->find_retirement(source.name) : nullptr;
+    return source.is_halted && (retirement == nullptr || retirement->is_reopened) &&
+           (source.principal.empty() || std::ranges::equal(source.principal, principal));
+}
+
+std::optional<bool> Leader::is_kept_out(const sbe::Decoder<Opened>& opening, const SourceState* source,
+    std::span<const std::byte> principal) const {
+    if (source == nullptr || source->has_writer(opening.get<"openId">()) ||
+        (source->is_halted && !is_halted_for(*source, principal))) {
+        return false;
+    }
+    return source->kind == SourceKind::kGroup && switches_ != nullptr
+               ? switches_->is_halted(*source, opening.data<"replica">())
+               : is_halted_for(*source, principal);
 }
 
 Status Leader::check_listed(std::string_view application) const {

@@ -61,6 +61,7 @@ std::string Leader::pick_name(
             return lowest_free.empty() ? name : lowest_free;
         }
         if (lowest_free.empty() && source->is_gone && source->kind == SourceKind::kGateway &&
+            !is_halted_for(*source, principal) &&
             cluster::marks_allow_opening(source->principal, source->is_halted, principal) &&
             (!has_owners || source->may_open(principal))) {
             lowest_free = std::move(name);

@@ -8,7 +8,7 @@ sequencer_leader_sources = files(
     'control/replica_instructions.cc', 'retention_handler.cc', 'status/retention_status.cc', 'sequencer_layer.cc',
     'status/service_warnings.cc', 'status/status.cc', 'leader_versions.cc', 'control/switch_checks.cc', 'control/switch_commands.cc',
     'control/switch_handler.cc', 'status/switch_status.cc', 'version_gate.cc', 'control/fault_verdict.cc', 'control/hand_over_vote.cc',
-    'status/service_troubles.cc', 'control/switch_faults.cc', 'control/switch_ways_out.cc', 'status/unchecked.cc',
+    'status/service_troubles.cc', 'control/switch_faults.cc', 'control/switch_halts.cc', 'control/switch_ways_out.cc', 'status/unchecked.cc',
     'control/ways_out.cc', 'control/given_command.cc', 'control/operator_wire.cc',
     'leader_latency.cc', 'status/latency_sampler.cc', 'status/latency_status.cc', 'status/monitor_latency.cc')
 

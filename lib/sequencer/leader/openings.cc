@@ -9,10 +9,6 @@
 namespace fulmar::sequencer {
 namespace {
 
-WriterDenial halted_writer() {
-    return {DenialCause::kHalted, "an operator has halted it; open it again when it may write"};
-}
-
 WriterDenial fenced_writer() {
     return {DenialCause::kFenced,
         "another gateway has opened it and has replaced this one; give them different names if both should run"};
@@ -48,7 +44,7 @@ std::optional<WriterDenial> Openings::judge_known(
     const std::string_view replica = opening.data<"replica">();
     // A gateway that still waits for its answer does not read the feed, so it learns these two facts here.
     if (source.is_fenced(open_id) && source.is_halted) {
-        return halted_writer();
+        return halted();
     }
     if (source.is_fenced(open_id)) {
         return fenced_writer();
@@ -95,7 +91,7 @@ std::optional<WriterDenial> Openings::judge_terms(const sbe::Decoder<OpenFor>& t
         return WriterDenial{DenialCause::kOtherHistory, "the cluster was recovered, restored or replaced"};
     }
     if (source->is_halted) {
-        return halted_writer();
+        return halted();
     }
     // An opening that came to nothing is no successor. It may even be this gateway's own.
     const bool is_stillborn = source->epoch == epoch + 1 && source->is_on_trial() && source->is_gone;
@@ -113,6 +109,11 @@ const Writer* Openings::replace(const sbe::Decoder<Opened>& opening, const Sourc
     }
     replaced_.push_back(namesake->open_id);
     return &*namesake;
+}
+
+WriterDenial Openings::halted() {
+    return {
+        DenialCause::kHalted, "an operator has halted it; it may write after `fulmar sequencer continue`"};
 }
 
 WriterDenial Openings::replaced(std::string_view replica) {

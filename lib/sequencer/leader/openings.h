@@ -42,6 +42,7 @@ class Openings {
         std::uint64_t open_id, const SourceState* source, cluster::HistoryId history);
     /// The opening was appended. Returns the replica that loses its name by it, or null.
     [[nodiscard]] const Writer* replace(const sbe::Decoder<Opened>& opening, const SourceState& source);
+    [[nodiscard]] static WriterDenial halted();
     [[nodiscard]] static WriterDenial replaced(std::string_view replica);
 
   private:

@@ -29,9 +29,9 @@ struct LeaderOptions {
     /// Gateways' messages wait this long for an application without a replica. Then they are refused.
     Duration away_max = seconds(1);
     /// It is the same on all members, because any of them may lead.
-    OnDivergence on_divergence = OnDivergence::kContinue;
+    OnDivergence on_divergence = OnDivergence::kHold;
     /// How long the log is kept beyond claims, where there is room. If it is not set, that is 24 hours, and
-    /// no alarm says that less is kept.
+    /// an alarm says that less is kept only while there is no backup.
     std::optional<Duration> retention{};
     /// Only these applications may begin to write. Empty: all may.
     std::vector<std::string> applications{};

@@ -70,8 +70,7 @@ class SequencerLayer final : public OrderLayer {
         leader_.eager().enable(member.client, member.state);
         leader_.instructions().set_acceptances(acceptances_);
         leader_.instructions().set_retention(retention_handler_.retention());
-        leader_.instructions().on_continue(
-            [this](const std::string& name) { return retention_handler_.switches().go_on(name); });
+        leader_.set_switches(retention_handler_.switches());
     }
 
     [[nodiscard]] bool owns(std::uint16_t schema) const override {

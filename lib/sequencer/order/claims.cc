@@ -112,6 +112,13 @@ void Claims::take(const sbe::Decoder<Limited>& entry, const Place& /*here*/, con
     set_limit(entry.data<"name">(), entry.data<"application">(), entry.get<"rate">());
 }
 
+void Claims::take(
+    const sbe::Decoder<CautionChanged>& entry, const Place& /*here*/, const OrderState& /*order*/) {
+    if (ClaimedApplication* application = find_to_change(entry.get<"application">())) {
+        application->caution = caution_in(entry);
+    }
+}
+
 void Claims::set_limit(std::string_view name, std::string_view application, std::int64_t rate) {
     const Limits::key_type key(name, application);
     rate < 0 ? void(limits_.erase(key)) : void(limits_[key] = std::min(rate, kLimitMax));
@@ -287,6 +294,14 @@ bool Claims::restore(const RuleChange& change) {
     }
     ++changes_;
     applications_.back().rules.apply(change);
+    return true;
+}
+
+bool Claims::restore(Caution caution) {
+    if (applications_.empty()) {
+        return false;
+    }
+    applications_.back().caution = std::move(caution);
     return true;
 }
 

@@ -47,6 +47,7 @@ struct ClaimedApplication {
     /// True if the log has no output whose cause follows the last switch, so that the switch can still be
     /// undone. It is also false if this member does not know.
     bool is_untried = false;
+    Caution caution{};
 
     /// The version that the rules name as active. Until they name one, it is the version that the log has
     /// recorded last, preferring versions that write.
@@ -160,7 +161,8 @@ class Claims {
     void restore(ApplicationId last_id, const Place& released);
     void set_limit(std::string_view name, std::string_view application, std::int64_t rate);
     [[nodiscard]] bool restore(ClaimedApplication application);
-    /// The next four functions add to the application that was restored last.
+    /// The next five functions add to the application that was restored last.
+    [[nodiscard]] bool restore(Caution caution);
     void restore_untried() { has_untried_ = applications_.back().is_untried = true; }
     [[nodiscard]] bool restore(const RuleChange& change);
     [[nodiscard]] bool restore(VersionUse use);
@@ -184,6 +186,7 @@ class Claims {
     void take(const sbe::Decoder<Retired>& entry, const Place& here, const OrderState& order);
     void take(const sbe::Decoder<RuleChanged>& entry, const Place& here, const OrderState& order);
     void take(const sbe::Decoder<Limited>& entry, const Place& here, const OrderState& order);
+    void take(const sbe::Decoder<CautionChanged>& entry, const Place& here, const OrderState& order);
     void take(const sbe::Decoder<Released>& entry, const Place& here, const OrderState& order);
 
     std::vector<ClaimedApplication> applications_;

@@ -153,6 +153,14 @@ void append_restart(const RestartReport& restart, std::vector<std::byte>& messag
     message.insert(message.end(), tail.begin(), tail.end());
 }
 
+void append_program(const ProgramReport& program, std::vector<std::byte>& message) {
+    message.append_range(encoded<AttendProgram>(0, [&](sbe::Encoder<AttendProgram>& to) {
+        to.set<"program">(program.digest)
+            .set<"needsFirst">(program.needs_first ? 1 : 0)
+            .set<"awaitsByDefault">(program.awaits_by_default ? 1 : 0);
+    }));
+}
+
 RestartReport restart_in(const sbe::Decoder<AttendRestart>& from) {
     const auto bounded = [](std::int64_t ns) {
         return nanoseconds(std::clamp<std::int64_t>(ns, 0, INT64_MAX / 4));
@@ -184,6 +192,11 @@ void take_states(std::span<const std::byte> tail, ReplicaHeartbeat& heartbeat) {
         }
         if (const auto restart = sbe::Decoder<AttendRestart>::decode(tail)) {
             heartbeat.restart = restart_in(*restart);
+            tail = tail.subspan(restart->encoded_length());
+        }
+        if (const auto program = sbe::Decoder<AttendProgram>::decode(tail)) {
+            heartbeat.program = {program->get<"program">(), program->get<"needsFirst">() != 0,
+                program->get<"awaitsByDefault">() != 0};
         }
     }
 }
@@ -303,6 +316,9 @@ std::vector<std::byte> encode_heartbeat(const ReplicaHeartbeat& heartbeat) {
         append_member(heartbeat.member, message);
         if (heartbeat.restart) {
             append_restart(*heartbeat.restart, message);
+        }
+        if (heartbeat.program != ProgramReport{}) {
+            append_program(heartbeat.program, message);
         }
     }
     return message;

@@ -95,6 +95,16 @@ struct RestartReport {
     bool operator==(const RestartReport&) const = default;
 };
 
+/// The part of a heartbeat that says which program runs, and how it may begin.
+struct ProgramReport {
+    /// A digest of its build, without the libraries and the runtime. It is 0 from a replica of 0.5.0.
+    std::uint64_t digest = 0;
+    bool needs_first = false;        ///< A new application begins at its first index, or not at all.
+    bool awaits_by_default = false;  ///< Nobody has asked for BuildReport::awaits_switch.
+
+    bool operator==(const ProgramReport&) const = default;
+};
+
 /// What a replica says about one of its applications.
 struct ReplicaHeartbeat {
     std::string name;
@@ -133,6 +143,7 @@ struct ReplicaHeartbeat {
     /// The member whose driver the replica uses. It is sent only with BuildReport::votes.
     std::optional<std::int32_t> member{};
     std::optional<RestartReport> restart{};  ///< It is sent only with BuildReport::votes too.
+    ProgramReport program{};                 ///< The same holds for this.
 
     bool operator==(const ReplicaHeartbeat&) const = default;
 };

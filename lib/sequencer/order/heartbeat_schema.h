@@ -30,10 +30,14 @@ enum class Standing : std::uint8_t {
     kRegistered = 0,
     kFirstLevel = 1,  ///< The cluster is still at level 1. No other field of the answer is set.
     kRetired = 2,     ///< An operator has retired the application. Nothing else in the answer is set.
+    /// The new application cannot begin at its first index. Only `first` is set, to the oldest place. Only a
+    /// replica that has sent `needsFirst` gets this answer.
+    kPurged = 3,
 };
 struct StandingType
     : sbe::Enum<"Standing", Standing, sbe::Value<"REGISTERED", Standing::kRegistered>,
-          sbe::Value<"FIRST_LEVEL", Standing::kFirstLevel>, sbe::Value<"RETIRED", Standing::kRetired>> {};
+          sbe::Value<"FIRST_LEVEL", Standing::kFirstLevel>, sbe::Value<"RETIRED", Standing::kRetired>,
+          sbe::Value<"PURGED", Standing::kPurged>> {};
 
 template <class... Fields>
 using AttendSnapshotsWith = sbe::Group<"snapshots", 20, Fields...>;
@@ -106,6 +110,12 @@ struct AttendMember : sbe::Message<AttendSchema, "AttendMember", 15, sbe::Field<
 struct AttendRestart
     : sbe::Message<AttendSchema, "AttendRestart", 16, sbe::Field<"work", 1, std::int64_t>,
           sbe::Field<"pause", 2, std::int64_t>, sbe::Field<"quickSnapshots", 3, std::uint8_t>> {};
+
+/// Extends a heartbeat with a ProgramReport (heartbeat.h). It follows the AttendStates, and any AttendMember
+/// and AttendRestart.
+struct AttendProgram
+    : sbe::Message<AttendSchema, "AttendProgram", 20, sbe::Field<"program", 1, std::uint64_t>,
+          sbe::Field<"needsFirst", 2, std::uint8_t>, sbe::Field<"awaitsByDefault", 3, std::uint8_t>> {};
 
 /// Extends an answer if the replica is to take a snapshot for its folder now. It follows the AttendStates.
 struct AttendQuickSnapshot

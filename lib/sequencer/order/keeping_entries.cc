@@ -64,6 +64,13 @@ std::vector<std::byte> limited_entry(
     });
 }
 
+std::vector<std::byte> caution_entry(EntryStamp stamp, ApplicationId application, const Caution& caution) {
+    return stamped<CautionChanged>(stamp, caution.variable_length(), [&](sbe::Encoder<CautionChanged>& to) {
+        to.set<"application">(application);
+        put_caution(to, caution);
+    });
+}
+
 std::vector<std::byte> released_entry(EntryStamp stamp, const Place& place) {
     return stamped<Released>(stamp, 0, [&](sbe::Encoder<Released>& to) {
         to.set<"position">(place.position).set<"atIndex">(place.index).set<"atTime">(place.time_ns);

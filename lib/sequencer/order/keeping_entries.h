@@ -38,6 +38,8 @@ struct NewApplication {
 [[nodiscard]] std::vector<std::byte> retired_entry(EntryStamp stamp, std::string_view name);
 [[nodiscard]] std::vector<std::byte> limited_entry(
     EntryStamp stamp, std::string_view name, std::string_view application, std::int64_t rate);
+[[nodiscard]] std::vector<std::byte> caution_entry(
+    EntryStamp stamp, ApplicationId application, const Caution& caution);
 [[nodiscard]] std::vector<std::byte> released_entry(EntryStamp stamp, const Place& place);
 [[nodiscard]] std::vector<std::byte> rule_entry(EntryStamp stamp, ApplicationId application,
     std::string_view name, const RuleChange& change, std::string_view reason = "");

@@ -8,6 +8,7 @@
 
 #include <cstdint>
 
+#include "sequencer/order/caution.h"
 #include "sequencer/order/kept_snapshot_fields.h"
 #include "sequencer/order/rule_fields.h"
 #include "sequencer/order/schema.h"
@@ -60,8 +61,7 @@ struct SnapshotDropped
           sbe::Field<"atIndex", 6, std::uint64_t>, sbe::Field<"cause", 7, DropCauseType>> {};
 
 /// Records that this version of an application produces no usable snapshots, because its `take_snapshot`
-/// seems to be a stub. Until the version has a snapshot, the members purge the log at its size limit, even if
-/// the version still needs that log.
+/// seems to be a stub. The next snapshot of that version ends it.
 struct SnapshotsUnusable : sbe::Message<KeepingSchema, "SnapshotsUnusable", 4, TermField, TimeField,
                                ApplicationField, VersionField, sbe::Data<"reason", 6, sbe::VarUtf8>> {};
 
@@ -90,8 +90,14 @@ struct Limited
     : sbe::Message<KeepingSchema, "Limited", 8, TermField, TimeField, sbe::Field<"rate", 4, std::int64_t>,
           sbe::Data<"name", 5, sbe::VarAscii>, sbe::Data<"application", 6, sbe::VarAscii>> {};
 
+template <class... Fields>
+using CautionChangedWith =
+    sbe::Message<KeepingSchema, "CautionChanged", 9, TermField, TimeField, ApplicationField, Fields...>;
+/// Replaces the application's Caution (caution.h). It needs level 7 of the log.
+struct CautionChanged : WithCautionFields<CautionChangedWith> {};
+
 /// The entries above, sorted by template id.
 using KeepingEntries = sbe::Messages<Registered, SnapshotKept, SnapshotDropped, SnapshotsUnusable, Retired,
-    Released, RuleChanged, Limited>;
+    Released, RuleChanged, Limited, CautionChanged>;
 
 }  // namespace fulmar::sequencer

@@ -142,8 +142,9 @@ void Retention::plan() {
         is_time_known = root.cause == cluster::BranchCause::kCreated && root.time_ns != 0;
         oldest.time_ns = is_time_known ? std::min(root.time_ns, order_.time_ns()) : earliest_known_time();
     }
-    view_ = describe_retention(inputs, {claims, plan_, asks_, oldest, retention_.has_value(),
-                                           host_.member_addresses(), host_.snapshot_troubles()});
+    view_ = describe_retention(
+        inputs, {claims, plan_, asks_, oldest, recent.value_or(oldest), retention_.has_value(),
+                    host_.member_addresses(), host_.snapshot_troubles()});
     view_.oldest.time_ns = is_time_known ? oldest.time_ns : 0;
     if (!term_) {
         return;
@@ -246,7 +247,7 @@ Result<HeartbeatAnswer> Retention::on_heartbeat(ReplicaHeartbeat heartbeat, Prin
     }
     FULMAR_TRY_VOID(check_registration(current_inputs(), heartbeat, principal));
     if (application == nullptr) {
-        return Unexpected{register_application(heartbeat, principal)};
+        return register_application(heartbeat, principal);
     }
     heartbeat.application = application->id;
     RegisteredReplica* replica = replicas_.take(heartbeat, now_);
@@ -329,14 +330,20 @@ std::optional<Place> Retention::oldest_for_all() const {
 }
 
 /// The replica gets its answer when the entry is applied.
-Error Retention::register_application(const ReplicaHeartbeat& heartbeat, Principal principal) {
+Result<HeartbeatAnswer> Retention::register_application(
+    const ReplicaHeartbeat& heartbeat, Principal principal) {
     // An entry that is not applied yet may assign the next id, or release the first place.
     if (!is_settled()) {
-        return try_again("the registration waits for the log");
+        return Unexpected{try_again("the registration waits for the log")};
     }
     const std::optional<Place> first = first_place(current_inputs(), heartbeat, oldest_for_all());
     if (!first) {
-        return try_again("the leader is still reading its oldest snapshot");
+        return Unexpected{try_again("the leader is still reading its oldest snapshot")};
+    }
+    if (const Retirement* retirement = claims_.find_retirement(heartbeat.name);
+        heartbeat.program.needs_first &&
+        first->index > (retirement != nullptr ? retirement->place.index : 0)) {
+        return HeartbeatAnswer{.standing = Standing::kPurged, .first = *first};
     }
     FULMAR_ASSERT(
         claims_.find(heartbeat.name) == nullptr && claims_.applications().size() < Claims::kApplicationsMax,
@@ -344,7 +351,7 @@ Error Retention::register_application(const ReplicaHeartbeat& heartbeat, Princip
     append(registered_entry(
         host_.stamp(), {claims_.last_id() + 1, heartbeat.name, heartbeat.replica, heartbeat.version,
                            heartbeat.role, heartbeat.from_start, *first, principal}));
-    return try_again("the registration waits for the log");
+    return Unexpected{try_again("the registration waits for the log")};
 }
 
 void Retention::record(
@@ -443,6 +450,11 @@ bool Retention::log_change(
     follow_leadership();
     FULMAR_ASSERT(claims_.find(application.name) != nullptr, "only a registered application has rules");
     return append(rule_entry(host_.stamp(), application.id, application.name, change, reason));
+}
+
+bool Retention::log_caution(const ClaimedApplication& application, const Caution& caution) {
+    follow_leadership();
+    return append(caution_entry(host_.stamp(), application.id, caution));
 }
 
 void Retention::want_snapshot(const ClaimedApplication& application) {

@@ -119,6 +119,8 @@ class Retention {
     /// Logs a change of the application's rules. Returns false if the log has no room now.
     [[nodiscard]] bool log_change(
         const ClaimedApplication& application, const RuleChange& change, std::string_view reason);
+    /// The same for its Caution.
+    [[nodiscard]] bool log_caution(const ClaimedApplication& application, const Caution& caution);
     /// Asks a running replica for a snapshot, because another replica waits for one from after the last
     /// switch.
     void want_snapshot(const ClaimedApplication& application);
@@ -153,7 +155,8 @@ class Retention {
     void plan();
     [[nodiscard]] std::int64_t earliest_known_time();
     [[nodiscard]] std::optional<Place> oldest_for_all() const;
-    [[nodiscard]] Error register_application(const ReplicaHeartbeat& heartbeat, Principal principal);
+    [[nodiscard]] Result<HeartbeatAnswer> register_application(
+        const ReplicaHeartbeat& heartbeat, Principal principal);
     void record(const ClaimedApplication& application, RegisteredReplica& replica, Principal principal);
     [[nodiscard]] HeartbeatAnswer answer_about(const ClaimedApplication& application) const;
     [[nodiscard]] bool is_retired_id(ApplicationId id) const;

@@ -79,12 +79,23 @@ class AlarmFinder {
         if (inputs_.end >= facts_.plan.full_at) {
             raise(Trouble{Kind::kLogFull, facts_.plan.filled_by}.with("limit", limit_text(inputs_.limits)));
         }
-        if (view_.is_shortened && facts_.is_retention_set) {
+        const bool is_only_copy = inputs_.backups.empty() && (view_.is_shortened || will_be_shortened());
+        if (is_only_copy || (view_.is_shortened && facts_.is_retention_set)) {
             raise(Trouble{Kind::kRetentionShortened}
+                      .when("only_copy", is_only_copy)
                       .with("kept", base::duration_text(view_.time_kept))
                       .with("wanted", base::duration_text(inputs_.retention))
                       .with("room", base::size_text(inputs_.limits.history)));
         }
+    }
+
+    /// Whether the recent log fills half of the room, at a rate that fills all of it within `retention`.
+    [[nodiscard]] bool will_be_shortened() const {
+        const std::int64_t bytes = inputs_.end - facts_.recent.position;
+        const std::int64_t age_ns = inputs_.order.time_ns() - facts_.recent.time_ns;
+        return bytes >= inputs_.limits.history / 2 &&
+               static_cast<double>(bytes) * static_cast<double>(inputs_.retention.ns) >
+                   static_cast<double>(inputs_.limits.history) * static_cast<double>(age_ns);
     }
 
     /// Nobody is advised to give up an application that runs.

@@ -19,6 +19,7 @@ struct ViewFacts {
     const ReleasePlan& plan;
     const SnapshotAsks& asks;
     Place oldest;
+    Place recent;  ///< `retention` asks for the log from here on, or for more if this is `oldest`.
     bool is_retention_set = false;
     std::string_view members{};  ///< the members' addresses, in the form that `--members` takes
     const health::Troubles& of_snapshots;

@@ -20,7 +20,7 @@
 namespace fulmar::sequencer {
 
 enum class HolderKind : std::uint8_t {
-    kRequired = 0,    ///< an application that has written, and whose replicas send snapshots
+    kRequired = 0,    ///< an application that has written
     kOptional = 1,    ///< an application that has not written yet, or another version of a required one
     kObserver = 2,    ///< an application that only observers have run
     kOldReplica = 3,  ///< a replica that uploads no snapshots: an older build, `--from-start`, or a stub
@@ -44,7 +44,7 @@ enum class RetentionAlarmKind : std::uint8_t {
     kLost = 2,               ///< The log that a holder needs is removed.
     kFull = 3,               ///< A required application fills the limit, so gateways are held or refused.
     kReserve = 4,            ///< Only the disk's reserve is left.
-    kShortened = 5,          ///< Less time is kept than the `retention` that an operator has set.
+    kShortened = 5,          ///< Less time is kept than `retention`, which is set or has no backup.
     kUnusable = 6,           ///< An application's `take_snapshot` seems to be a stub.
     kSnapshotFailed = 7,     ///< The last snapshot that the leader asked of an application has failed.
     kDisputed = 8,           ///< An application takes no snapshots, because its replicas differ.

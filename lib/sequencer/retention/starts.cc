@@ -65,18 +65,12 @@ std::optional<std::uint32_t> required_version(
         return lowest;
     }
     const auto last = std::ranges::max_element(application.versions, {}, &VersionUse::writer_ns);
-    if (last == application.versions.end() || last->writer_ns == 0 || !last->unusable.empty()) {
-        return std::nullopt;
+    if (last != application.versions.end() && last->writer_ns != 0 && last->unusable.empty()) {
+        return last->version;
     }
-    // Writers that have all gone over to `--from-start` would never end a hold.
-    const auto is_from_start = [&inputs](const RegisteredReplica& replica) {
-        return replica.said.role == ReplicaRole::kWriter && replica.said.from_start && replica.said.is_live &&
-               replica.is_present(inputs.now);
-    };
-    return std::ranges::any_of(inputs.replicas.of(application.id), is_from_start) &&
-                   application.snapshots.empty()
-               ? std::nullopt
-               : std::optional(last->version);
+    // Its writers use `--from-start`, or have stubs.
+    const std::uint32_t active = application.active_version();
+    return start_of(inputs, application, active) >= inputs.safe_from() ? std::optional(active) : std::nullopt;
 }
 
 bool is_unretired(const Claims& claims, const SourceState& source, const ReplicaSnapshot& snapshot) {

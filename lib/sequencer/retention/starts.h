@@ -26,8 +26,8 @@ struct LastSnapshots {
     const RetentionInputs& inputs, const ClaimedApplication& application, std::uint32_t version);
 
 /// Returns the version that must always be able to start, or nothing if the application is not required. An
-/// application is required once it has written, if its writers send snapshots. The version is the lowest that
-/// writes now, or else the one that has written last.
+/// application is required once it has written, unless it has no snapshots and its log is gone. The version
+/// is the lowest that writes now, or else the one that has written last.
 [[nodiscard]] std::optional<std::uint32_t> required_version(
     const RetentionInputs& inputs, const ClaimedApplication& application);
 

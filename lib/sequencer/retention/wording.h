@@ -15,6 +15,11 @@ namespace fulmar::sequencer {
     return "'" + base::printable(name) + "'";
 }
 
+[[nodiscard]] inline std::string why_halted(std::string_view name) {
+    return "an operator has halted this build of " + quote(name) + ": deploy another one, or run " +
+           config::advised({"sequencer continue", {std::string(name)}});
+}
+
 [[nodiscard]] inline std::string dispute_advice(std::string_view name) {
     return "decide with " + config::advised({"sequencer continue", {std::string(name)}}) + " or " +
            config::advised({"sequencer halt", {std::string(name)}});

@@ -63,6 +63,10 @@ void write_application(const ClaimedApplication& application, SnapshotWriter& ou
         out.write(encoded<SnapshotKeptFile>(
             0, [&](sbe::Encoder<SnapshotKeptFile>& to) { put_snapshot(to, snapshot); }));
     }
+    if (const Caution& caution = application.caution; caution != Caution{}) {
+        out.write(encoded<SnapshotCaution>(
+            caution.variable_length(), [&](sbe::Encoder<SnapshotCaution>& to) { put_caution(to, caution); }));
+    }
 }
 
 void write_branch(const OrderAtBranch& branch, SnapshotWriter& out) {
@@ -130,6 +134,10 @@ bool restore_claim(Claims& claims, const sbe::Decoder<SnapshotRule>& record) {
     return claims.restore(change_of(record));
 }
 
+bool restore_claim(Claims& claims, const sbe::Decoder<SnapshotCaution>& record) {
+    return claims.restore(caution_in(record));
+}
+
 bool restore_claim(Claims& claims, const sbe::Decoder<SnapshotRetirement>& record) {
     return claims.restore(
         record.data<"name">(), {place_in(record), record.get<"isReopened">() == cluster::YesNo::kYes});
@@ -175,7 +183,7 @@ bool write_claim_records(const Claims& claims, std::size_t part, SnapshotWriter&
 
 bool ClaimsLoader::takes(std::uint16_t template_id) {
     return template_id >= member_snapshot::SnapshotClaims::kId &&
-           template_id <= member_snapshot::SnapshotLimit::kId;
+           template_id <= member_snapshot::SnapshotCaution::kId;
 }
 
 Status ClaimsLoader::load(std::uint16_t template_id, std::span<const std::byte> record) {

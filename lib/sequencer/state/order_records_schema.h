@@ -119,8 +119,14 @@ struct SnapshotLimit : sbe::Message<SnapshotSchema, "SnapshotLimit", 24, sbe::Fi
                            sbe::Data<"name", 2, sbe::VarAscii>, sbe::Data<"application", 3, sbe::VarAscii>> {
 };
 
+template <class... Fields>
+using SnapshotCautionWith = sbe::Message<SnapshotSchema, "SnapshotCaution", 25, Fields...>;
+/// The Caution of the preceding SnapshotApplication, unless it is empty. It needs level 7 of the log.
+struct SnapshotCaution : WithCautionFields<SnapshotCautionWith> {};
+
 using ClaimRecords = sbe::Messages<SnapshotClaims, SnapshotApplication, SnapshotVersionUse, SnapshotKeptFile,
-    SnapshotRetirement, SnapshotOrderAtBranch, SnapshotGatewayAtBranch, SnapshotRule, SnapshotLimit>;
+    SnapshotRetirement, SnapshotOrderAtBranch, SnapshotGatewayAtBranch, SnapshotRule, SnapshotLimit,
+    SnapshotCaution>;
 
 /// All records of a member's snapshot, sorted by template id.
 using Records = sbe::Messages<cluster::SnapshotBegin, cluster::SnapshotSession, cluster::SnapshotReply,
@@ -128,6 +134,6 @@ using Records = sbe::Messages<cluster::SnapshotBegin, cluster::SnapshotSession, 
     SnapshotSource, SnapshotSourceWriter, SnapshotReplica, SnapshotDispute, cluster::SnapshotBranch,
     cluster::SnapshotBackup, cluster::SnapshotSeat, SnapshotClaims, SnapshotApplication, SnapshotVersionUse,
     SnapshotKeptFile, SnapshotRetirement, SnapshotOrderAtBranch, SnapshotGatewayAtBranch, SnapshotRule,
-    SnapshotLimit>;
+    SnapshotLimit, SnapshotCaution>;
 
 }  // namespace fulmar::sequencer::member_snapshot

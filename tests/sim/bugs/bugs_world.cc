@@ -35,6 +35,8 @@ BugsWorld::BugsWorld(std::uint64_t seed, bool verbose)
         add_faulty("c", versions, true);
         add_faulty("b", versions, draws_.chance(0.8) || has_eager);
         drifter_ = &faulty_.back();
+    } else if (aims_at_even_dispute(seed)) {
+        add_faulty("b", versions, true);
     } else if (has_eager || (draws_.chance(0.6) && !aims_at_diverged_throw_)) {
         add_faulty("b", versions, draws_.chance(0.8) || has_eager);
     }
@@ -113,6 +115,12 @@ void BugsWorld::play_aimed_scene() {
         with_members(1, [this] { restore(); });
         seeker_->die(kForEver);
         endure();
+    } else if (aims_at_halt(plan_.seed)) {
+        halt_and_restart();
+    } else if (aims_at_restore_to_fault(plan_.seed)) {
+        restore_to_fault();
+    } else if (aims_at_even_dispute(plan_.seed)) {
+        hold_even_dispute();
     } else if (aims_at_diverged_heir(plan_.seed)) {
         switch_to_other();
         bugs_.add({.harm = Harm::kAnswersOtherwise});

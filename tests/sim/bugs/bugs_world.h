@@ -5,6 +5,7 @@
 ///
 /// What must hold: all of history_oracle.h and bugs_model.h; a replica parks only as a witness; the service
 /// comes back after each bug; in the end the status is clean, and fresh replicas have the model's state.
+/// Only the operator ends a halt, or a dispute between two replicas.
 /// No hand-over, restart or advised command gives the drifted state to another replica.
 /// threads: one.
 #pragma once
@@ -55,6 +56,11 @@ class BugsWorld final : public TogetherWorld {
     void restart_host();
     bool kill_hung(std::uint32_t process);
     bool correct_build();
+
+    // bugs_stops.cc
+    void halt_and_restart();
+    void restore_to_fault();
+    void hold_even_dispute();
 
     // bugs_drift.cc
     void suffer_drift();

@@ -139,6 +139,8 @@ class HistoryOracle {
     [[nodiscard]] bool has_cut_opening() const { return has_cut_opening_; }
 
     [[nodiscard]] const sequencer::Claims& claims() const { return log_.state->claims(); }
+    /// Returns the required application's source, or null.
+    [[nodiscard]] const sequencer::SourceState* engine() const { return log_.state->order().find(kRequired); }
     [[nodiscard]] std::uint64_t index() const { return log_.state->order().index(); }
     /// Whether a restore has gone back to before the bookmark's history began.
     [[nodiscard]] bool is_undone(const Bookmark& bookmark) const;

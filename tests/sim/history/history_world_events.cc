@@ -235,7 +235,7 @@ backup::Catalog HistoryWorld::list_backup() {
 }
 
 /// All members' disks are lost.
-void HistoryWorld::restore(const std::function<void()>& last) {
+void HistoryWorld::restore(const std::function<void()>& last, std::optional<std::uint64_t> to) {
     has_trouble_ = false;
     const std::uint64_t wanted = oracle_.last_input();
     await("the backup can be restored", [&] {
@@ -263,7 +263,7 @@ void HistoryWorld::restore(const std::function<void()>& last) {
     constexpr std::uint64_t kLostMax = 600;
     const std::uint64_t range = stretch.end.index - stretch.restorable_from.value_or(stretch.end).index;
     const std::uint64_t index =
-        stretch.end.index - draws_.below(std::min({range, kLostMax, stretch.end.index / 2}) + 1);
+        to.value_or(stretch.end.index - draws_.below(std::min({range, kLostMax, stretch.end.index / 2}) + 1));
     backup::RestoreSurvey survey(source.hub, catalog, {.to = {backup::Bound::Kind::kNumber, index}});
     run_tool({&source}, [&](Instant) { return survey.poll(), survey.is_done(); });
     if (!is_fine("restore", survey.error())) {

@@ -86,8 +86,9 @@ class HistoryWorld {
     void recover_from(ClusterHost& survivor, std::int64_t shared, std::span<const raft::MemberId> kept = {});
     /// The tool's part of that. Returns whether it has succeeded.
     [[nodiscard]] bool branch_log(ClusterHost& survivor, std::span<const raft::MemberId> kept);
-    /// `last` happens just before the members stop.
-    void restore(const std::function<void()>& last = [] {});
+    /// `last` happens just before the members stop. The index `to` is drawn unless it is given.
+    void restore(
+        const std::function<void()>& last = [] {}, std::optional<std::uint64_t> to = {});
     void restore_during_opening();
     /// Reads the backup's catalog as the tools do. A running backup's own does not follow the rules.
     [[nodiscard]] backup::Catalog list_backup();

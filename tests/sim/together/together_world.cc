@@ -30,6 +30,7 @@ TogetherWorld::TogetherWorld(std::uint64_t seed, bool verbose, SealedCounts* sea
         [this](Client& client) { return std::make_unique<CommandLife>(client, skip_); });
     observer_home_.options.sequencer = options_of("observer");
     observer_home_.options.writes = false;
+    observer_home_.options.start = FirstIndex::kOldest;
     observer_home_.files.has_folder = false;
     observer_ = &add("observer", *nodes_.back(), [this](Client& client) {
         return std::make_unique<TallyLife>(client, observer_home_, oracle_, result_);

@@ -65,12 +65,12 @@ class Levels(ClusterTest):
         self.await_named_disks()
         self.assertEqual(self.status(leader)['level'], 2)
         await_that(lambda: self.verb(leader, 'upgrade').returncode == 0, 'the upgrade', 30)
-        self.assertEqual((self.status(leader)['level'], self.common_history()), (6, created))
+        self.assertEqual((self.status(leader)['level'], self.common_history()), (7, created))
         self.stop_members()
         others = ','.join(str(member) for member in MEMBERS if member != leader)
         self.assertEqual(run([FULMAR, 'cluster', 'recover', self.directory(leader), '--give-up', others]).returncode, 0)
         self.assertEqual([line['text'].split()[-1] for line in self.events(self.directory(leader))
-                          if line['kind'] in ('history', 'level')], ['2', '6', '6'])
+                          if line['kind'] in ('history', 'level')], ['2', '7', '7'])
 
     def test_each_recovery_draws_a_history_and_a_term(self):
         self.start_members()

@@ -45,7 +45,7 @@ class Replicas(SystemTest):
     def unregistered_observer(self):
         """It has no claim, so a purge that is still due may end it. It is then started again."""
         for _ in range(3):
-            process = self.peer('observe', '--names', 'x', '--registers', 0)
+            process = self.peer('observe', '--names', 'x', '--registers', 0, '--oldest', 1)
             await_that(lambda: 'live' in process.stdout or process.child.poll() is not None, 'the observer is live or ends', 30)
             if 'live' in process.stdout:
                 return process
@@ -101,9 +101,11 @@ class Replicas(SystemTest):
         # Applications that join late are told only what follows their first index, at every start.
         self.assertIn('an empty state', self.live('replica', 'late', 0, '--standby', '--start', 'now').await_line('began'))
         self.send(3)
-        observer = self.live('observe', '--names', 'late,oldest')
+        self.assert_refused(self.peer('replica', 'new', 0), 1, 'would miss the messages up to index', '--start now')
+        self.assert_refused(self.peer('observe', '--names', 'x', '--registers', 0), 1, 'would miss the messages up to index')
+        observer = self.live('observe', '--names', 'late,oldest', '--oldest', 1)
         self.assertRegex(observer.stdout, r'^late 3 .*\noldest [1-9]\d+ an empty state')
-        self.assertIn('the log before it is purged', self.unregistered_observer().stderr)
+        self.assertIn('an empty state after index', self.unregistered_observer().stdout)
 
     def test_a_damaged_or_withdrawn_snapshot_gives_way_to_the_one_before(self):
         self.member()
@@ -147,8 +149,7 @@ class Replicas(SystemTest):
         self.command('sequencer', 'retire', 'tally', '--give-up')
         self.assertEqual((replica.wait(), standby.wait()), (3, 4))
         self.assertIn('has retired it', standby.stderr)
-        # A retirement begins with a halt, and the writer may end before it reads the rest.
-        self.assertRegex(replica.stderr, 'has (retired|halted) it')
+        self.assertIn('has retired it', replica.stderr)
         replica = self.replica('--snapshots', self.folder)
         self.assertIn('before the application was retired', replica.stderr)
         self.assertEqual(self.send(), 1)

@@ -63,7 +63,7 @@ class StoredHistory(HistoryTest):
         self.assertEqual(self.leader.status()['level'], 2)
         self.order_member('cluster', 'upgrade')
         status = self.leader.status()
-        self.assertEqual((status['level'], status['history'], status['branch']), (6, facts['history'], facts['branch']))
+        self.assertEqual((status['level'], status['history'], status['branch']), (7, facts['history'], facts['branch']))
         self.assertEqual([backup['name'] for backup in status['backups']], ['nightly'])
         self.assertIn('from member 0', self.start_replica('empty')[1])
         self.assertEqual(self.ask(2), facts['count'] + 2)

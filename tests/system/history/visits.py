@@ -34,7 +34,7 @@ class PlainCluster(ClusterTest):
         self.end_load()
         self.assert_equal_states()
         described = self.describe(0)
-        self.assertEqual((described['level'], described['branches'], described['sequencer']), (6, 1, 0))
+        self.assertEqual((described['level'], described['branches'], described['sequencer']), (7, 1, 0))
         end = described['commit']
         logs = {self.copy('--member', member, '--log-until', end)[:end] for member in MEMBERS}
         self.assertEqual([len(log) for log in logs], [end])

@@ -183,12 +183,11 @@ class Troubles(SequencerTest):
 
         def await_inputs(word):
             await_that(lambda: json.loads(self.status(follower, '--json'))['inputs'] == word, word, 30)
-        replica = self.peer('count', '--replica', 'a', '--halt-status', 75)
+        replica = self.peer('count', '--replica', 'a')
         replica.await_line('live at index', 30)
         self.assertEqual(self.peer('ask', '--count', 1).wait(60), 0)
         await_inputs('taken')
         replica.stop()
-        self.assertIn('warning: --halt-status 75', replica.stderr)
         await_inputs('refused')
         usual_place = f'/dev/shm/fulmar-member-{os.getpid()}'
         os.symlink(follower.driver_dir, usual_place)

@@ -65,6 +65,8 @@ class SequencerCommands(SequencerTest):
         self.assertTrue(self.source('counter')['halted'])
         self.assertIn("'counter' is halted, so gateways' messages get no answer", self.status())
         self.peer('count', '--replica', 'c', '--standby')
+        self.assert_refused(self.at(self.follower(), 'promote', 'counter'), 1, 'has halted this build')
+        self.assert_says(follow(self.status(), 'continue'), "'counter' may write again")
         await_that(lambda: 'sequencer promote' in self.status(), 'advice to promote the standby', 30)
         self.assert_done(follow(self.status(), 'promote'))
         self.await_counter(state='running', halted=False)

@@ -1,4 +1,4 @@
-"""With a cluster file a replica needs no flags for a halt or for a new version, and released command lines stay as they are."""
+"""A replica under a supervisor needs no flags for a halt, a retirement or a new version."""
 import os
 import pathlib
 
@@ -29,25 +29,23 @@ class Supervised(SequencerTest):
     def await_words(self, process, words):
         await_that(lambda: words in process.stderr, words, 30, process)
 
-    def test_a_halted_replica_gives_its_supervisor_nothing_to_restart(self):
+    def test_a_restart_undoes_neither_a_halt_nor_a_retirement(self):
         folder = ['--snapshots', os.path.join(self.scratch, 'a')]
-        staying, ending = self.live('a', *folder), self.live('b', '--halt-status', 3)
-        released = self.peer('count', '--replica', 'c')
-        released.await_line('live at index', 30)
+        halted = self.live('a', *folder), self.live('b', '--halt-status', 3)
         self.do('halt', 'counter')
-        self.assertEqual((ending.wait(), released.wait()), (3, 1))
-        self.await_words(staying, 'does nothing until it is stopped')
+        self.assertEqual([each.wait() for each in halted], [1, 3])
+        successor = self.replica('a', *folder)
+        self.await_words(successor, 'fulmar sequencer continue counter')
         self.assertTrue(self.source('counter')['halted'])
 
-        # It has let go of its folder and its name.
-        successor = self.live('a', *folder)
+        self.do('continue', 'counter')
+        successor.await_line('live at index', 30)
         self.assertFalse(self.source('counter')['halted'])
         self.do('retire', 'counter', '--give-up')
         self.await_words(successor, 'does nothing until it is stopped')
         self.clients.stop()
-        for replica in (staying, successor):
-            self.assertIsNone(replica.child.poll())
-            self.assertEqual(replica.stop(), 0)
+        self.assertIsNone(successor.child.poll())
+        self.assertEqual(successor.stop(), 0)
 
     def test_a_new_version_number_waits_before_the_first_switch_too(self):
         self.live('a')

@@ -88,7 +88,7 @@ class ZoneMoves(SequencerTest):
         answer = self.on_leader('move', '--to', 'east', '--json')
         ending = json.loads(answer.stdout)
         self.assertEqual((answer.returncode, ending['pass'], ending['finished']), (1, False, True), answer.output())
-        for words in ("zone 'east' has the votes and the lead, but", "'counter' is halted", 'restart its replicas'):
+        for words in ("zone 'east' has the votes and the lead, but", "'counter' is halted", 'sequencer continue counter'):
             self.assertIn(words, ending['outcome'])
 
 

@@ -119,7 +119,7 @@ class Apart(BookTest):
         book, _ = self.running('book', bug='chatty'), self.running('bank', bug='chatty')
         self.gateway('desk', '--application', 'book').post('odd')
         self.assertRegex(self.await_trouble('answer_loop', 60)['text'], "'book' and 'bank'|'bank' and 'book'")
-        self.assertRegex(self.await_trouble('answer_loop')['text'], 'corrected build.*supervisor.*halt')
+        self.assertRegex(self.await_trouble('answer_loop')['text'], 'corrected build.*halt')
         self.assertRegex(self.await_top(self.leader.driver_dir, 'answer_loop'), "and '(book|bank)' answer each other")
         self.do('halt', 'book')
         book.wait(30)

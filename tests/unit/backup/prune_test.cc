@@ -55,9 +55,14 @@ TEST_CASE("what holds the log depends on the applications") {
         rig.add_application(2, 12);
         expected = 15;
     }
-    SUBCASE("one that takes no snapshots holds nothing") {
-        rig.add_application(2);
+    SUBCASE("one that takes no snapshots keeps its only start") {
+        rig.add_application(2, 12);
         rig.facts.applications.back().takes_snapshots = false;
+        expected = 15;
+    }
+    SUBCASE("an observer that takes no snapshots holds nothing") {
+        rig.add_application(2);
+        rig.facts.applications.back().takes_snapshots = rig.facts.applications.back().is_required = false;
         expected = 25;
     }
     SUBCASE("a retired one holds nothing after its retirement") {

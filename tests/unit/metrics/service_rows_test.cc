@@ -66,7 +66,7 @@ TEST_CASE("source rows: an application's trouble is as severe as its effect on t
     CHECK(engine_row(sequencer::ApplicationState::kHalted, {{sequencer::counter_type::kApplicationLog, 2}})
               .severity == Severity::kWarning);
     CHECK(engine_row(sequencer::ApplicationState::kHalted, {{sequencer::counter_type::kStandbys, 1}})
-              .matter.ends_with("`fulmar sequencer promote engine`"));
+              .matter.ends_with("`fulmar sequencer continue engine`"));
 }
 
 TEST_CASE("units: only a count of one is singular") {

@@ -11,7 +11,7 @@ using Texts = std::vector<std::string>;
 /// A gateway, and replicas of an application that has answered.
 class Disputes : public LeaderScene {
   public:
-    explicit Disputes(std::size_t count, OnDivergence on_divergence = OnDivergence::kContinue)
+    explicit Disputes(std::size_t count, OnDivergence on_divergence = LeaderOptions{}.on_divergence)
         : LeaderScene(make_options()) {
         leader_options.on_divergence = on_divergence;
         options.on_error = [this](const Error& error) { said.push_back(error.message); };
@@ -166,7 +166,7 @@ TEST_CASE("disputes: a new leader names the digests of a replica that has left")
 
 TEST_CASE("disputes: of two replicas the configuration decides") {
     SUBCASE("the application goes on") {
-        Disputes at(2);
+        Disputes at(2, OnDivergence::kContinue);
         at.differ(at.replicas[1], 0x99);
         CHECK(at.write(at.replicas[0], 2, {"second"}) == ControlledAction::kContinue);
         CHECK(at.write(at.gateway, 1, {"taken"}) == ControlledAction::kContinue);
@@ -175,7 +175,7 @@ TEST_CASE("disputes: of two replicas the configuration decides") {
         CHECK(at.let_go_on().find("'engine' is not held") == 0);
     }
     SUBCASE("it waits for an operator") {
-        Disputes at(2, OnDivergence::kHold);
+        Disputes at(2);
         at.differ(at.replicas[1], 0x99);
         CHECK(at.write(at.replicas[0], 2, {"held"}) == ControlledAction::kAbort);
         CHECK(at.let_go_on().empty());

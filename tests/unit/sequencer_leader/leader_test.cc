@@ -227,7 +227,7 @@ TEST_CASE("leader: who writes under another's name is ended, and its owner goes 
     CHECK(at.end_of(owner.session).empty());
 }
 
-TEST_CASE("leader: an admin halts a gateway, whose name can be opened again") {
+TEST_CASE("leader: an admin halts a gateway, whose name can be opened again when the halt has ended") {
     MemberOptions options;
     options.admins = {"operator"};
     LeaderScene at(options);
@@ -243,7 +243,13 @@ TEST_CASE("leader: an admin halts a gateway, whose name can be opened again") {
     // The one that was halted asks again, as one does whose connection was replaced.
     CHECK(at.say_open(writer.session, "gate", 1) == ControlledAction::kContinue);
     at.run(milliseconds(5));
+    const SessionId restarted = at.connect();
+    CHECK(at.say_open(restarted, "gate", 50) == ControlledAction::kContinue);
+    at.run(milliseconds(5));
+    CHECK(at.last<OpenRefusal>(restarted).data<"reason">().contains("has halted it"));
     CHECK(at.applied.find("gate")->epoch == 1);
+    REQUIRE(at.leader.end_halt(*at.applied.find("gate")));
+    at.run(milliseconds(5));
     CHECK(at.open("gate").epoch == 2);
 }
 
@@ -282,7 +288,8 @@ TEST_CASE("leader: a name in sequencer.logins is of that login before its first 
     CHECK(ask_to_halt(at, at.connect("operator"), "engine") == ControlledAction::kContinue);
     at.run(milliseconds(5));
     check_refused(SourceKind::kGroup);
-    CHECK(at.applied.find("engine")->is_halted);
+    REQUIRE(at.leader.end_halt(*at.applied.find("engine")));
+    at.run(milliseconds(5));
     (void)at.open("engine", SourceKind::kGroup, "a", "ann");
 }
 

@@ -88,6 +88,27 @@ TEST_CASE("heartbeat: the first replica fixes the first place for all") {
     CHECK(at.answer({.name = "late", .replica = "b", .instance = 2, .starts_now = true}).first == expected);
 }
 
+TEST_CASE("heartbeat: a new application that needs its first index is not registered without it") {
+    RetentionScene at;
+    const auto told = [](std::string name) {
+        const ReplicaHeartbeat own{.name = std::move(name),
+            .build = {.is_told = true, .knows_repairs = true, .votes = true},
+            .program = {.digest = 7, .needs_first = true, .awaits_by_default = true}};
+        CHECK(decode_heartbeat(encode_heartbeat(own)) == own);
+        return own;
+    };
+    at.grow(10);
+    CHECK_FALSE(at.retention.on_heartbeat(told("early"), {}));
+    at.step();
+    CHECK(at.answer(told("early")).first == Place{});
+    at.grow(100);
+    const HeartbeatAnswer answer = at.answer(told("late"));
+    CHECK(answer.standing == Standing::kPurged);
+    CHECK(decode_heartbeat_answer(encode_heartbeat_answer(answer)) == answer);
+    at.step();
+    CHECK(at.state.claims().find("late") == nullptr);
+}
+
 TEST_CASE("heartbeat: a replica that has read beyond a cut is not heard, even when the new log is longer") {
     RetentionScene at;
     ReplicaHeartbeat told = at.start("engine", "a");

@@ -36,6 +36,27 @@ TEST_CASE(
     CHECK(at.end - at.released() >= kLimit);
     CHECK(at.end - at.released() <= kLimit + kLimit / 8);
     CHECK(at.retention.view().is_shortened);
+}
+
+TEST_CASE("retention: an alarm comes at half of the limit if the only copy of the log will go early") {
+    RetentionScene at;
+    at.grow(30);
+    CHECK(at.said.empty());
+    at.grow(5);
+    CHECK(at.released() == 0);
+    CHECK(has(at.alarm(Alarm::kShortened), "no backup has the log"));
+    at.backup_claims.push_back({.name = "tape", .position = at.end});
+    at.run(seconds(1));
+    CHECK(at.retention.view().alarms.empty());
+}
+
+TEST_CASE("retention: a log that stays for its whole retention raises no alarm") {
+    RetentionScene at(seconds(40));
+    for (int i = 0; i < 100; ++i) {
+        at.grow(1);
+        at.run(seconds(1));
+    }
+    CHECK(at.end - at.released() > kLimit / 2);
     CHECK(at.said.empty());
 }
 

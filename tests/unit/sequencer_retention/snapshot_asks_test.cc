@@ -97,7 +97,7 @@ int serve_as_stub(RetentionScene& at, ReplicaHeartbeat& replica, int mebibytes) 
 
 }  // namespace
 
-TEST_CASE("asks: an application that seemed to be a stub is asked again before its claim gives way") {
+TEST_CASE("asks: an application that seemed to be a stub is asked again before gateways wait") {
     RetentionScene at;
     ReplicaHeartbeat& engine = at.start("engine", "a");
     REQUIRE(serve_as_stub(at, engine, 17) == 1);
@@ -123,22 +123,22 @@ TEST_CASE("asks: an application that seemed to be a stub is asked again before i
     CHECK(at.answer(engine).ask != 0);
 }
 
-TEST_CASE("asks: a stub that never answers again holds the log only a little longer") {
+TEST_CASE("asks: a stub keeps its whole log, and holds the gateways at the limit") {
     RetentionScene at;
     REQUIRE(serve_as_stub(at, at.start("engine", "a"), 17) == 1);
     at.grow(70);
-    CHECK(at.retention.pressure() == LogPressure::kNone);
-    CHECK(at.released() > 0);
+    CHECK(at.retention.pressure() == LogPressure::kFull);
+    CHECK(at.released() == 0);
 }
 
-TEST_CASE("asks: an application with a stub is treated as an old one, until it has a snapshot") {
+TEST_CASE("asks: a stub fills the log until a corrected build has a snapshot") {
     RetentionScene at;
     ReplicaHeartbeat& engine = at.start("engine", "a");
     CHECK(serve_as_stub(at, engine, 70) == 4);
     CHECK(at.answer(engine).ask == 0);
     CHECK(has(at.alarm(RetentionAlarmKind::kUnusable), "take_snapshot threw"));
-    CHECK(at.retention.pressure() == LogPressure::kNone);
-    CHECK(at.released() > 0);
+    CHECK(at.retention.pressure() == LogPressure::kFull);
+    CHECK(at.released() == 0);
 
     at.stop(engine);
     ReplicaHeartbeat& mended = at.start("engine", "a");
@@ -149,7 +149,7 @@ TEST_CASE("asks: an application with a stub is treated as an old one, until it h
     CHECK(at.retention.view().applications.front().is_required);
 }
 
-TEST_CASE("asks: a replica with --from-start is never asked, and holds no gateway") {
+TEST_CASE("asks: a replica with --from-start is never asked, and keeps its log unless it is optional") {
     RetentionScene at;
     at.replicas.push_back(
         {.name = "engine", .replica = "a", .instance = 1, .from_start = true, .is_live = true});
@@ -158,6 +158,10 @@ TEST_CASE("asks: a replica with --from-start is never asked, and holds no gatewa
     at.put(at.log.batch(2, 1, {{"answer"}}));
     at.grow(100);
     CHECK(at.answer(at.replicas[0]).ask == 0);
+    CHECK(at.retention.pressure() == LogPressure::kFull);
+    CHECK(at.released() == 0);
+    at.put(rule_entry({}, 1, "engine", {.kind = ChangeKind::kOptional}));
+    at.grow(30);
     CHECK(at.retention.pressure() == LogPressure::kNone);
     CHECK(has(at.alarm(RetentionAlarmKind::kLost), "--from-start"));
 }

@@ -54,8 +54,8 @@ def follow(name: str, version: int, factory: Callable[[], Application], argv: Se
 
 
 def _build() -> str:
-    """Returns a digest of the interpreter's version, and of the imported modules that are not in the standard library."""
-    digest = hashlib.sha256(f'{sys.version} {_native.VERSION}'.encode())
+    """Returns a digest of the imported modules that are not in the standard library, and the versions that run them."""
+    digest = hashlib.sha256()
     for name, module in sorted(sys.modules.copy().items()):
         if name == '__main__' or name.partition('.')[0] not in sys.stdlib_module_names:
             # A lazy module would be imported by getattr().
@@ -64,4 +64,4 @@ def _build() -> str:
                 digest.update(fields['__loader__'].get_data(fields['__file__']))
     if sys.argv[0] == '-c':
         digest.update(os.fsencode(sys.orig_argv[-len(sys.argv)]))
-    return digest.hexdigest()[:16]
+    return f'{digest.hexdigest()[:16]} on {sys.hexversion:x} {_native.VERSION}'

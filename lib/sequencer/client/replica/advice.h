@@ -7,6 +7,7 @@
 #include <string>
 
 #include "config/advice.h"
+#include "sequencer/application/ending.h"
 
 namespace fulmar::sequencer {
 
@@ -17,6 +18,14 @@ namespace fulmar::sequencer {
         remedy.options.insert(remedy.options.end(), {"--members", members});
     }
     return config::advised(remedy, config::kSomeDirectory) + " on a member's machine";
+}
+
+/// A new application would begin in the middle of the order. The members have the log after `oldest`.
+[[nodiscard]] inline Ending without_first_index(const std::string& name, std::uint64_t oldest) {
+    return {EndReason::kLogPurged,
+        "'" + name + "' is new, and would miss the messages up to index " + std::to_string(oldest) +
+            ", which the members have removed: begin with `--start now` or `--start oldest`, or set "
+            "FollowerOptions::start; see \"New applications\" in CHANGELOG.md"};
 }
 
 /// Returns the advice to append to the error of a registered application whose state is lost.

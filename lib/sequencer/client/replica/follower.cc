@@ -9,7 +9,6 @@
 #include "client/inherited.h"
 #include "client/shortage_state.h"
 #include "cluster/end_schema.h"
-#include "cluster/history_schema.h"
 #include "sequencer/client/ends.h"
 #include "sequencer/client/replica/follower_core.h"
 #include "sequencer/order/keeping_schema.h"
@@ -475,9 +474,6 @@ void Follower::Core::on_instruction(std::span<const std::byte> message) {
 void Follower::Core::on_unindexed(std::span<const std::byte> entry) {
     const auto changed = sbe::Decoder<sequencer::RuleChanged>::decode(entry);
     const auto retired = sbe::Decoder<sequencer::Retired>::decode(entry);
-    const auto history = sbe::Decoder<cluster::HistoryBegins>::decode(entry);
-    const bool follows_cut =
-        history && cluster::BranchCause{history->get<"cause">()} >= cluster::BranchCause::kRecovered;
     for (Hosted& hosted : hosted_) {
         if (changed && changed->get<"application">() == hosted.registration().application) {
             is_prepared_ = false;
@@ -485,8 +481,6 @@ void Follower::Core::on_unindexed(std::span<const std::byte> entry) {
             hosted.on_rules_changed();
         } else if (retired && retired->data<"name">() == hosted.replica().group()) {
             hosted.on_retired();
-        } else if (follows_cut) {
-            hosted.on_new_history();
         }
     }
 }

@@ -1,6 +1,8 @@
 #include "sequencer/client/replica/hosted_replica.h"
 
+#include "base/digest.h"
 #include "cluster/history.h"
+#include "sequencer/client/replica/advice.h"
 #include "sequencer/order/canary.h"
 #include "sequencer/order/encoded.h"
 
@@ -177,7 +179,7 @@ void HostedReplica::promote_for_vote() {
     if (state_ != State::kReading || !replica_.may_write()) {
         return;
     }
-    // An opening would end the halt, and only an operator may decide that.
+    // Only an operator may end a halt.
     if (const SourceState* source = shared_.host.order().find(replica_.group());
         source != nullptr && source->is_halted) {
         return;
@@ -267,10 +269,11 @@ void HostedReplica::report_stop() {
     }
     if (const std::uint32_t active = registration_.active.value_or(replica_.version());
         active != replica_.version()) {
-        text += "; version " + std::to_string(active) +
-                " is active, so if the change is meant, start this replica with --await-switch and run " +
-                advise({"sequencer switch", {replica_.group()}, {"--to", std::to_string(replica_.version())}},
-                    shared_.options.sequencer.members);
+        text +=
+            "; version " + std::to_string(active) +
+            " is active, so if the change is meant, start this replica without --no-await-switch and run " +
+            advise({"sequencer switch", {replica_.group()}, {"--to", std::to_string(replica_.version())}},
+                shared_.options.sequencer.members);
     }
     shared_.report({ErrorCode::kGeneric, text});
 }
@@ -307,6 +310,10 @@ void HostedReplica::poll_heartbeat(Instant now, const Progress& progress) {
     // A replica of a history that is lost must not register in the new one.
     if (progress.is_held) {
         return heartbeats_->pause();
+    }
+    // The leader would keep refusing one that names the history before a cut, and a position beyond it.
+    if (std::exchange(read_history_, progress.read.history) != progress.read.history) {
+        restart_heartbeats();
     }
     if (std::exchange(was_live_, progress.is_live) != progress.is_live) {
         heartbeats_->hurry();
@@ -346,6 +353,7 @@ Duration HostedReplica::heartbeat_interval() const {
 ReplicaHeartbeat HostedReplica::heartbeat(const Progress& progress) const {
     const FollowerOptions& options = shared_.options;
     const ReplicaRole reader = options.replica.empty() ? ReplicaRole::kObserver : ReplicaRole::kStandby;
+    const std::string_view program = std::string_view(options.build).substr(0, options.build.find(" on "));
     ReplicaHeartbeat told{.name = replica_.group(),
         .replica = shared_.replica_name(),
         .instance = shared_.seed,
@@ -361,7 +369,7 @@ ReplicaHeartbeat HostedReplica::heartbeat(const Progress& progress) const {
         .diverged_at = replica_.divergence() ? replica_.divergence()->index : 0,
         .build = {.is_told = true,
             .versions = replica_.rules().versions(),
-            .awaits_switch = options.awaits_switch && !has_feed(),
+            .awaits_switch = awaits_switch(options) && !has_feed(),
             .lacks_snapshot = state_ == State::kAwaiting,
             .is_optional = options.is_optional,
             .threw_at = replica_.guard().thrown().index,
@@ -374,7 +382,10 @@ ReplicaHeartbeat HostedReplica::heartbeat(const Progress& progress) const {
         .history_high = progress.read.history.high,
         .history_low = progress.read.history.low,
         .read_until = progress.read.position,
-        .member = shared_.member.id()};
+        .member = shared_.member.id(),
+        .program = {.digest = base::digest(std::as_bytes(std::span(program))),
+            .needs_first = options.start == FirstIndex::kFirst,
+            .awaits_by_default = !options.awaits_switch}};
     snapshots_.describe(told);
     switches_.describe(told.build);
     parking_.describe(told.build);
@@ -417,6 +428,9 @@ void HostedReplica::on_answer(HeartbeatAnswer answer) {
     }
     if (answer.standing == Standing::kFirstLevel) {
         return switches_.check_rules(has_feed(), begun_.unseen);
+    }
+    if (answer.standing == Standing::kPurged) {
+        return shared_.end(without_first_index(group, answer.first.index));
     }
     if (answer.standing == Standing::kRetired) {
         replica_.retire(shared_.host.index());

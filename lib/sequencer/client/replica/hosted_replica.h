@@ -70,9 +70,6 @@ class HostedReplica {
     void on_max_length();
     void on_rules_changed();
     void on_retired();
-    /// Sends a fresh heartbeat when a new history begins. The leader would keep refusing one that was encoded
-    /// between the branch and that history's first entry.
-    void on_new_history() { restart_heartbeats(); }
     /// Applies the switches from the leader's last answer. Call this before the next entry, and never during
     /// a snapshot.
     void learn_switches();
@@ -184,6 +181,7 @@ class HostedReplica {
 
     std::optional<HeartbeatSender> heartbeats_;  ///< empty if the replica sends no heartbeats, or has stopped
     Registration registration_;
+    cluster::HistoryId read_history_;    ///< of the last heartbeat
     bool was_live_ = false;              ///< The replica was live at its last heartbeat.
     bool had_opened_ = false;            ///< The writer had opened when the last heartbeat was sent.
     bool is_stopped_ = false;            ///< ParkingInstructions::is_stopped of the leader's last answer
@@ -207,7 +205,11 @@ inline int HostedReplica::write(Instant now, std::int64_t term, bool may_send) {
     if (state_ == State::kPromoted && may_open()) [[unlikely]] {
         start_writing();
     } else if (state_ == State::kWriting && writer_->is_halted()) [[unlikely]] {
-        halt();
+        // A retirement begins with a halt, so the replica reads on to the next event.
+        if (shared_.parked || shared_.host.index() > replica_.halted_at()) {
+            halt();
+        }
+        return 0;
     }
     if (!replica_.may_write() && !shared_.ahead_of) [[unlikely]] {
         report_stop();

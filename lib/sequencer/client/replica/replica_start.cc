@@ -7,6 +7,7 @@
 #include "base/plant.h"
 #include "base/units.h"
 #include "config/advice.h"
+#include "sequencer/client/replica/advice.h"
 
 namespace fulmar::sequencer {
 
@@ -104,7 +105,7 @@ bool ReplicaStart::takes_over() const {
 std::string ReplicaStart::why_inactive() const {
     const VersionRange build = parts_.replica.rules().versions();
     const std::uint32_t active = parts_.registration.active.value_or(build.newest);
-    const bool may_run_beside = rules_.last_switch() == nullptr && !parts_.options.awaits_switch;
+    const bool may_run_beside = rules_.last_switch() == nullptr && !awaits_switch(parts_.options);
     if (build.has(active) || may_run_beside || parts_.options.canary || takes_over()) {
         return "";
     }
@@ -386,9 +387,9 @@ void ReplicaStart::on_located() {
         report("'" + parts_.replica.group() + "' begins after index " + std::to_string(first.index) +
                ", which may be long ago, since " + end_->why_waiting());
     }
-    if (!begins_now && first.index != 0) {
-        report("'" + parts_.replica.group() + "' begins empty after index " + std::to_string(first.index) +
-               ", because the log before it is purged; set FollowerOptions::registers to keep its state");
+    if (parts_.options.start == FirstIndex::kFirst && first.index != 0) {
+        error_ = without_first_index(parts_.replica.group(), first.index);
+        return;
     }
     finish_empty(first, std::move(located));
 }

@@ -183,4 +183,9 @@ class ReplicaStart {
            (!options.replica.empty() && has_valid_names(options, group));
 }
 
+/// Whether the follower stays empty while another version is active, also before the first switch.
+[[nodiscard]] inline bool awaits_switch(const FollowerOptions& options) {
+    return options.awaits_switch || (!options.runs_beside && !options.canary && !options.replica.empty());
+}
+
 }  // namespace fulmar::sequencer

@@ -111,7 +111,7 @@ std::optional<Status> OperatorCommands::append(Pending& command) {
         case ControlVerb::kRetire: return retire(wanted.name, wanted.gives_up_state);
         case ControlVerb::kDropSnapshot: return drop_snapshot(wanted);
         case ControlVerb::kLimit: return limit(wanted, command.warning);
-        default: return leader_.halt(wanted.name);
+        default: return switches_.halt(wanted.name);
     }
 }
 

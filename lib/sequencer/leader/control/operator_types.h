@@ -12,6 +12,9 @@
 
 namespace fulmar::sequencer {
 
+/// What `continue` may end, besides a dispute and the parking of replicas.
+enum class Hindrance : std::uint8_t { kNone, kHalt, kDoubtedHandOver };
+
 /// A command to a sequencer. A verb ignores the fields that are not marked for it.
 struct ControlCommand {
     /// The longest `name` or `replica` that a leader accepts.

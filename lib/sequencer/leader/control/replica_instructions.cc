@@ -5,8 +5,10 @@
 
 #include "base/assert.h"
 #include "base/printable.h"
+#include "sequencer/leader/control/switch_handler.h"
 #include "sequencer/retention/retention.h"
 #include "sequencer/retention/starts.h"
+#include "sequencer/retention/wording.h"
 
 namespace fulmar::sequencer {
 namespace {
@@ -104,7 +106,8 @@ void ReplicaInstructions::on_failed_snapshot(const sbe::Decoder<SnapshotFailed>&
 
 bool ReplicaInstructions::continues_parked(const GivenCommand& given) {
     const SourceState* named = applied_.find(given.command.name);
-    if (given.command.verb != ControlVerb::kContinue || !retry_ || !retry_(given.command.name) ||
+    if (given.command.verb != ControlVerb::kContinue || switches_ == nullptr ||
+        (named != nullptr && named->is_halted) || !switches_->retry(given.command.name) ||
         (named != nullptr && is_undecided(*named))) {
         return false;
     }
@@ -149,8 +152,18 @@ void ReplicaInstructions::take(
 
 Result<std::vector<ReplicaInstructions::Step>> ReplicaInstructions::plan(const Step& wanted) const {
     const SourceState* const named = applied_.find(wanted.application);
+    const Hindrance hindrance =
+        switches_ != nullptr ? switches_->hindrance_of(wanted.application) : Hindrance::kNone;
+    // One command ends one thing, so an operator who settles a dispute does not wake a halted build.
+    if (wanted.verb == ControlVerb::kContinue && hindrance != Hindrance::kNone &&
+        (named == nullptr || !is_undecided(*named))) {
+        return std::vector{Step{.verb = wanted.verb, .application = wanted.application, .ends = hindrance}};
+    }
     if (named != nullptr && named->kind == SourceKind::kGateway) {
         return refuse("'" + wanted.application + "' is a gateway, and only applications have replicas");
+    }
+    if (wanted.verb == ControlVerb::kPromote && hindrance == Hindrance::kHalt && named->is_halted) {
+        return refuse(why_halted(wanted.application));
     }
     if (wanted.verb == ControlVerb::kPromote) {
         const bool is_done = !wanted.replica.empty() && is_writing(named, wanted.replica);
@@ -162,10 +175,6 @@ Result<std::vector<ReplicaInstructions::Step>> ReplicaInstructions::plan(const S
     if (named == nullptr && !is_registered && !wanted.application.empty()) {
         return refuse(
             "nobody has written as '" + wanted.application + "': `fulmar sequencer status` lists the names");
-    }
-    if (wanted.verb == ControlVerb::kContinue && named != nullptr && named->is_halted) {
-        return refuse(
-            "'" + wanted.application + "' is not held but halted: restart a replica, or promote a standby");
     }
     if (wanted.verb == ControlVerb::kContinue) {
         return named != nullptr && is_undecided(*named)
@@ -363,6 +372,20 @@ bool ReplicaInstructions::advance(Command& command, Instant now, const Append& a
                 return false;
             }
             command.end_step(*failure);
+            continue;
+        }
+        if (const Step& step = command.steps.back(); step.ends != Hindrance::kNone) {
+            if (!switches_->end(step.ends, step.application)) {
+                return false;
+            }
+            if (command.request.command.wants_explanation) {
+                command.explanation =
+                    quote(step.application) +
+                    (step.ends == Hindrance::kHalt
+                            ? " may write again: replicas that wait go on, and programs that have ended can start"
+                            : " goes on with the state that was handed over");
+            }
+            command.end_step({});
             continue;
         }
         if (command.logged && is_done(command)) {

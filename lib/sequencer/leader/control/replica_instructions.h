@@ -32,6 +32,7 @@
 namespace fulmar::sequencer {
 
 class Retention;
+class SwitchHandler;
 struct RegisteredReplica;
 struct ClaimedApplication;
 
@@ -44,6 +45,7 @@ class ReplicaInstructions {
         /// These two name a registered replica. `registered` is 0 for any other.
         ApplicationId registered = 0;
         std::uint64_t instance = 0;
+        Hindrance ends = Hindrance::kNone;  ///< Such a `continue` needs no Instruction.
     };
     /// Appends an instruction. Returns false if the log cannot take it now.
     using Append = std::function<bool(const Step&)>;
@@ -52,11 +54,10 @@ class ReplicaInstructions {
         const OrderState& applied, const AdmissionControl& admission)
         : sessions_(sessions), log_(log), applied_(applied), admission_(admission) {}
 
-    /// Both outlive this object's use.
+    /// These three outlive this object's use.
     void set_acceptances(Acceptances& acceptances) { acceptances_ = &acceptances; }
     void set_retention(Retention& retention) { retention_ = &retention; }
-    /// `continue` calls this with the application's name. It returns whether a parked replica tries again.
-    void on_continue(std::function<bool(const std::string&)> retry) { retry_ = std::move(retry); }
+    void set_switches(SwitchHandler& switches) { switches_ = &switches; }
 
     /// A command that cannot be carried out is answered at once, and any other by a later poll. It is dropped
     /// when `session` ends. An operator who uses a member's directory has no session.
@@ -124,7 +125,7 @@ class ReplicaInstructions {
     const AdmissionControl& admission_;
     Retention* retention_ = nullptr;
     Acceptances* acceptances_ = nullptr;
-    std::function<bool(const std::string&)> retry_;
+    SwitchHandler* switches_ = nullptr;
     std::vector<Command> pending_;
 };
 

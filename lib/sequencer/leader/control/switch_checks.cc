@@ -119,7 +119,7 @@ Result<ChangeKind> choose_way(
     };
     if (!any([to](const ReplicaHeartbeat* each) { return each->build.versions.has(to); })) {
         return not_yet("no replica of " + name + " has " + target +
-                       ": start one with --await-switch, or roll out a build that acts as both versions");
+                       ": start one, or roll out a build that acts as both versions");
     }
     const auto serves = [&](const ReplicaHeartbeat* each) {
         return each->version == from && (parked ? each->build.parked == parked : is_serving(*each));
@@ -148,7 +148,7 @@ Result<ChangeKind> choose_way(
         })) {
         return not_yet(
             "no replica can take over, and " + quote((*unable)->replica) + " cannot act as " + target +
-            ": start a build of only that version with --await-switch, and without --standby and --from-start; or replace that replica");
+            ": start a build of only that version, without --no-await-switch, --standby and --from-start; or replace that replica");
     }
     if (!any([&](const ReplicaHeartbeat* each) { return serves(each) && !each->from_start; })) {
         return not_yet("no replica of " + name +

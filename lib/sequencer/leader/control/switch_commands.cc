@@ -85,8 +85,11 @@ std::optional<Status> SwitchHandler::advance_switch(const ClaimedApplication& ap
     if (open != nullptr && open->logged_at == command.hand_over) {
         return std::nullopt;
     }
+    const SourceState* source = leader_.applied().find(application.name);
+    const bool has_halt = source != nullptr && is_halted(*source);
     if (command.switched) {
-        return confirm_switch(application, command);
+        command.ends_halt = command.ends_halt && !end(Hindrance::kHalt, application.name);
+        return command.ends_halt ? std::nullopt : confirm_switch(application, command);
     }
     if (from == to && (open == nullptr || command.hand_over != 0)) {
         return is_plan ? planned(SwitchWay::kAlreadyActive) : Status(Done{});
@@ -96,6 +99,11 @@ std::optional<Status> SwitchHandler::advance_switch(const ClaimedApplication& ap
                                              " stays active: " + memory.failure.text);
     }
     const Result<RuleChange> way = find_way(application, command);
+    if (has_halt && (!way || way->kind == ChangeKind::kBegun)) {
+        return refuse(command, {way ? ErrorCode::kGeneric : way.error().code,
+                                   (way ? "a hand-over needs a writer" : way.error().message) + "; " +
+                                       why_halted(application.name)});
+    }
     if (!way) {
         return refuse(command, way.error());
     }
@@ -123,6 +131,7 @@ std::optional<Status> SwitchHandler::advance_switch(const ClaimedApplication& ap
             command.hand_over = way->logged_at;
         } else {
             command.switched = now_;
+            command.ends_halt = has_halt;
         }
     }
     return std::nullopt;
@@ -150,16 +159,22 @@ std::optional<Status> SwitchHandler::await_voters(
                                                            std::to_string(last->said.applied) + " of " +
                                                            std::to_string(leader_.last_index())
                                                      : "";
-        return wait_or_refuse(
-            "the hand-over needs the state of the writer " + quote(writer) +
-            ", which has not caught up: switch again when it is live, or stop it to hand over a standby's state");
+        return wait_or_refuse("the hand-over needs the state of the writer " + quote(writer) +
+                              ", which has not caught up: switch again when it is live");
     }
-    // A supervisor may be about to start a writer again. Gateways would wait for the vote of a replica that
-    // has just died.
+    if (lacks_writer) {
+        // A supervisor may be about to start one again.
+        return refuse(command,
+            {ErrorCode::kResourceTemporarilyUnavailable,
+                "no writer of " + quote(facts.application.name) +
+                    " is live, and a standby's state may differ from the answers: start a writer, or let a standby write with " +
+                    config::advised({"sequencer promote", {facts.application.name}}) +
+                    "; see \"Switches\" in CHANGELOG.md"});
+    }
+    // Gateways would wait for the vote of a replica that has just died.
     const auto is_heard = [&](const ReplicaHeartbeat* each) { return is_heard_since(*each, command.given); };
-    const bool is_early = (lacks_writer && now_ < command.given + kReplicasTimeout) ||
-                          !std::ranges::all_of(facts.running, is_heard);
-    return is_early && may_wait ? std::nullopt : std::optional<Status>(Done{});
+    return may_wait && !std::ranges::all_of(facts.running, is_heard) ? std::nullopt
+                                                                     : std::optional<Status>(Done{});
 }
 
 Result<RuleChange> SwitchHandler::find_way(const ClaimedApplication& application, const Command& command) {

@@ -56,13 +56,9 @@ bool SwitchHandler::is_retrying(ApplicationId application, const ReplicaHeartbea
            replica.build.can_retry;
 }
 
-bool SwitchHandler::go_on(const std::string& name) {
+bool SwitchHandler::retry(const std::string& name) {
     const ClaimedApplication* application = retention_.claims().find(name);
-    if (application == nullptr || !follow_leadership()) {
-        return false;
-    }
-    const bool had_dissent = std::exchange(memories_[application->id].dissent, std::nullopt).has_value();
-    return retry(*application) || had_dissent;
+    return application != nullptr && follow_leadership() && retry(*application);
 }
 
 bool SwitchHandler::retry(const ClaimedApplication& application) {

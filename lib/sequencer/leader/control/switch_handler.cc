@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/digest.h"
 #include "cluster/state_machine.h"
 #include "cluster_log/log_store.h"
 #include "sequencer/leader/leader.h"
@@ -34,6 +35,7 @@ bool SwitchHandler::follow_leadership() {
         hangs_.clear();
         leader_.clear_stops();
         memories_.clear();
+        cautions_.clear();
     }
     return leads;
 }
@@ -66,7 +68,8 @@ Result<HeartbeatAnswer> SwitchHandler::answer(
     const ClaimedApplication* application = retention_.claims().find(heartbeat.name);
     const bool has_rules = follow_leadership();
     // The first version that registers is the active one. It must be the one that wrote at level 1.
-    if (has_rules && application == nullptr && heartbeat.build.awaits_switch) {
+    if (has_rules && application == nullptr && heartbeat.build.awaits_switch &&
+        !heartbeat.program.awaits_by_default) {
         if (const SourceState* source = leader_.applied().find(heartbeat.name);
             source != nullptr && source->kind == SourceKind::kGroup &&
             !retention_.claims().is_retired(heartbeat.name)) {
@@ -95,11 +98,23 @@ Result<HeartbeatAnswer> SwitchHandler::answer(
     if (build.is_told && build.versions.has(active)) {
         heartbeat.version = active;
     }
-    heartbeat.application = application->id;
+    const bool is_starting = std::exchange(heartbeat.application, application->id) == 0;
+    // A halt frees the name for another login, so the same program counts as another build then.
+    std::uint64_t& digest = heartbeat.program.digest;
+    digest = digest == 0 ? 0 : base::digest(principal, digest);
     replicas_.take(heartbeat, now_);
     remember(*application, heartbeat);
+    // A late writer ends after this answer, so the log must have its doubt by then.
+    if (build.vote && cautions_.contains(application->id) && (!log_caution(*application) || !is_settled())) {
+        return fail(ErrorCode::kResourceTemporarilyUnavailable, "its vote waits for the log");
+    }
     if (waits_for_switch(*application, build)) {
         return told;
+    }
+    if (is_starting && heartbeat.role == ReplicaRole::kWriter && is_halted(*application, heartbeat) &&
+        !is_freed_for(*application, principal)) {
+        return fail(ErrorCode::kResourceTemporarilyUnavailable,
+            why_halted(heartbeat.name) + "; see \"Halts last\" in CHANGELOG.md");
     }
     // The log names the active version before it records a second one.
     if (heartbeat.version != active && !application->rules.active() &&
@@ -123,6 +138,9 @@ Result<HeartbeatAnswer> SwitchHandler::answer(
 void SwitchHandler::remember(const ClaimedApplication& application, const ReplicaHeartbeat& heartbeat) {
     Memory& memory = memories_[application.id];
     const BuildReport& build = heartbeat.build;
+    if (heartbeat.role == ReplicaRole::kWriter && !waits_for_switch(application, build)) {
+        memory.last_build = heartbeat.program.digest;
+    }
     if (heartbeat.role == ReplicaRole::kWriter && heartbeat.is_live) {
         memory.recovered_to.reset();
     } else if (heartbeat.role == ReplicaRole::kWriter && heartbeat.applied > memory.recovered_to) {
@@ -169,21 +187,24 @@ void SwitchHandler::judge_late_vote(
     if (const KeptSnapshot* outgoing = application.find_snapshot(done->outgoing(), done->index)) {
         taken = StateVote{vote.hand_over, outgoing->state_hash};
     }
-    if (!taken || taken->hand_over != vote.hand_over || taken == vote || memory.dissent ||
+    if (!taken || taken->hand_over != vote.hand_over || taken == vote || dissent_in(application) ||
         (memory.vote && memory.vote->is_confirmed())) {
         return;
     }
-    memory.dissent = health::Trouble{health::Kind::kHandOverDoubted, application.name}
-                         .with("replica", base::printable(writer))
-                         .with("index", done->index);
-    if (member_.options.on_error) {
-        member_.options.on_error({ErrorCode::kGeneric, words_for(*memory.dissent).text});
+    cautions_[application.id] = {caution_of(application).halted_builds, writer, done->index};
+    if (const auto dissent = dissent_in(application); dissent && member_.options.on_error) {
+        member_.options.on_error({ErrorCode::kGeneric, words_for(*dissent).text});
     }
 }
 
-const health::Trouble* SwitchHandler::dissent_in(const ClaimedApplication& application) const {
-    const auto memory = memories_.find(application.id);
-    return memory != memories_.end() && memory->second.dissent ? &*memory->second.dissent : nullptr;
+std::optional<health::Trouble> SwitchHandler::dissent_in(const ClaimedApplication& application) const {
+    const Caution& caution = caution_of(application);
+    if (caution.doubted_by.empty()) {
+        return std::nullopt;
+    }
+    return health::Trouble{health::Kind::kHandOverDoubted, application.name}
+        .with("replica", base::printable(caution.doubted_by))
+        .with("index", caution.doubted_at);
 }
 
 SwitchFacts SwitchHandler::facts_of(const ClaimedApplication& application) const {
@@ -279,6 +300,9 @@ void SwitchHandler::poll(Instant now) {
         memories_, [this](const auto& each) { return retention_.claims().find(each.first) == nullptr; });
     for (const ClaimedApplication& application : retention_.claims().applications()) {
         watch_faults(application);
+        if (cautions_.contains(application.id)) {
+            log_caution(application);
+        }
         if (is_settled()) {
             watch(application);
         }

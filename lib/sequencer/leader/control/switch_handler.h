@@ -1,6 +1,6 @@
 /// Carries out version switches and skips on the leader, by logging changes of the applications' rules
 /// (order/rules.h). An operator asks for some changes, and others follow from the replicas' heartbeats, such
-/// as the end of a hand-over.
+/// as the end of a hand-over. It also decides which replicas a halt keeps out.
 ///
 /// It needs level 3 of the log. It decides nothing until its previous entry has been applied.
 /// threads: the member's thread.
@@ -32,6 +32,7 @@ class SwitchHandler {
         Instant deadline;
         std::int64_t hand_over = 0;         ///< the entry of the one that it has begun
         std::optional<Instant> switched{};  ///< when it has logged a switch without a hand-over
+        bool ends_halt = false;             ///< That switch has yet to end a halt.
         bool has_skipped = false;
         ControlOutcome outcome{};  ///< what the operator is told if the command succeeds
     };
@@ -55,15 +56,27 @@ class SwitchHandler {
     [[nodiscard]] FaultVerdict faults_of(const ClaimedApplication& application) const;
     /// Returns the troubles of faults_of(), with the way back in their remedies if there is one.
     [[nodiscard]] health::Troubles troubles_of(const ClaimedApplication& application) const;
-    /// Returns the alarm of a writer that has found another state than the last hand-over's, or null.
-    [[nodiscard]] const health::Trouble* dissent_in(const ClaimedApplication& application) const;
-    /// Lets the application's parked replicas try again, and ends that alarm. Returns whether it had either.
-    bool go_on(const std::string& name);
+    /// Returns the alarm of a writer that has found another state than a hand-over's.
+    [[nodiscard]] std::optional<health::Trouble> dissent_in(const ClaimedApplication& application) const;
+    /// Lets the application's parked replicas try again. Returns whether it had any.
+    bool retry(const std::string& name);
     /// A replica offers this snapshot. Incoming replicas with different states cancel their hand-over.
     /// errors: kResourceTemporarilyUnavailable for an outgoing snapshot, unless it has the majority's state.
     [[nodiscard]] Status on_offered(const KeptSnapshot& snapshot);
     /// A replica seems present for a while after its death, so a command asks whether it was heard since.
     [[nodiscard]] bool is_heard_since(const ReplicaHeartbeat& replica, Instant time) const;
+
+    // ---- switch_halts.cc
+
+    /// Records the builds that run, and then does Leader::halt().
+    [[nodiscard]] std::optional<Status> halt(const std::string& name);
+    /// Returns what `continue` would end.
+    [[nodiscard]] Hindrance hindrance_of(const std::string& name) const;
+    /// Call it until it returns true. The end is then committed.
+    [[nodiscard]] bool end(Hindrance hindrance, const std::string& name);
+    [[nodiscard]] bool is_halted(const SourceState& source) const;
+    /// Whether this replica may not open, because its build is halted. Returns nothing until it is heard.
+    [[nodiscard]] std::optional<bool> is_halted(const SourceState& source, std::string_view replica) const;
 
   private:
     static constexpr Duration kWatchInterval = milliseconds(2);
@@ -91,10 +104,10 @@ class SwitchHandler {
         std::uint64_t withdrawn_at = 0;
         Fault hung{};                        ///< the last call in which a replica has hung
         std::optional<HandOverVote> vote{};  ///< of the hand-over that it has begun last
-        std::optional<health::Trouble> dissent{};
         /// How far a writer has come since one was live, and when. One that keeps restarting gets no further.
         std::optional<std::uint64_t> recovered_to{};
         Instant recovered_at{};
+        std::uint64_t last_build = 0;  ///< of the last writer that was heard, or 0
     };
 
     /// Returns whether this member leads at a level that has rules.
@@ -104,7 +117,6 @@ class SwitchHandler {
     /// A writer has reached the place of a hand-over that has ended without its vote.
     void judge_late_vote(
         const ClaimedApplication& application, const std::string& writer, const StateVote& vote);
-    /// Lets the application's parked replicas try again. Returns whether it had any.
     bool retry(const ClaimedApplication& application);
     [[nodiscard]] Result<HeartbeatAnswer> answer(
         ReplicaHeartbeat heartbeat, std::span<const std::byte> principal);
@@ -137,6 +149,17 @@ class SwitchHandler {
     [[nodiscard]] std::optional<Status> refuse(const Command& command, const Error& why) const;
     /// A change at the log's end.
     [[nodiscard]] RuleChange change_now(ChangeKind kind, std::uint32_t from = 0, std::uint32_t to = 0) const;
+    /// Returns what this leader has decided, or else what the log has.
+    [[nodiscard]] const Caution& caution_of(const ClaimedApplication& application) const;
+    /// Appends that decision unless the log has it, or lacks the level. Returns false if it must try again.
+    bool log_caution(const ClaimedApplication& application);
+    [[nodiscard]] bool is_halted(
+        const ClaimedApplication& application, const ReplicaHeartbeat& replica) const;
+    /// Whether the application is halted, but not for this principal.
+    [[nodiscard]] bool is_freed_for(
+        const ClaimedApplication& application, std::span<const std::byte> principal) const;
+    /// Returns a writer that waits because its build is halted, or null.
+    [[nodiscard]] const ReplicaHeartbeat* halted_writer(const ClaimedApplication& application) const;
     /// Returns false if the log has no room now.
     bool log(const ClaimedApplication& application, const RuleChange& change, const std::string& reason = "");
 
@@ -150,6 +173,7 @@ class SwitchHandler {
     RegisteredReplicas replicas_;
     RegisteredReplicas hangs_;
     std::map<ApplicationId, Memory> memories_;
+    std::map<ApplicationId, Caution> cautions_;  ///< Below level 7 they end with this leader's term.
 };
 
 }  // namespace fulmar::sequencer

@@ -130,6 +130,13 @@ health::Troubles SwitchHandler::troubles_of(const ClaimedApplication& applicatio
             each.figures.erase("skippable");
         }
     }
+    // The order shows the halt itself.
+    if (const ReplicaHeartbeat* halted = halted_writer(application)) {
+        if (const SourceState* source = leader_.applied().find(application.name); !source->is_halted) {
+            troubles.emplace_back(health::Trouble{health::Kind::kHalted, application.name})
+                .with("replica", base::printable(halted->replica));
+        }
+    }
     if (auto away = troubles.empty() ? away_while_catching_up(application) : std::nullopt) {
         return {*std::move(away)};
     }

@@ -337,9 +337,9 @@ void Monitor::update_application(
         show(counter_type::kActiveVersion, "active version", claimed->active_version());
         show(counter_type::kHandingOver, "handing over", rules.hand_over() != nullptr);
         update_faults(subject, switches_->faults_of(*claimed).summary);
-        const health::Trouble* dissent = switches_->dissent_in(*claimed);
-        show_if_ever_set(counter_type::kHandOverDoubted, "hand-over doubted", dissent != nullptr ? 1 : 0);
-        if (dissent != nullptr) {
+        const std::optional<health::Trouble> dissent = switches_->dissent_in(*claimed);
+        show_if_ever_set(counter_type::kHandOverDoubted, "hand-over doubted", dissent ? 1 : 0);
+        if (dissent) {
             pass_.troubles.push_back(*dissent);
         }
         show(counter_type::kMessagesSkipped, "messages skipped",

@@ -61,11 +61,6 @@ std::string why_unchecked(const SwitchFacts& facts, std::uint32_t to) {
     if (to < facts.application.active_version()) {
         why = "the snapshot in the older layout is not compared";
     }
-    const auto is_parked = [](const ReplicaHeartbeat* each) { return each->build.parked.has_value(); };
-    if (facts.source != nullptr && !has_live_writer(facts) &&
-        std::ranges::none_of(facts.running, is_parked)) {
-        why += (why.empty() ? "" : ", and ") + std::string("no writer is live, so a standby hands over");
-    }
     if (const auto found = unchecked_in(facts, to); !found.empty()) {
         why +=
             (why.empty() ? "replica " : ", and replica ") + quote(found.front().name) +

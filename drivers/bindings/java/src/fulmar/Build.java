@@ -30,7 +30,6 @@ final class Build {
     /** Covers the class path, the module path, and the place from which this class comes. */
     static String of(Class<?> main) {
         Build build = new Build();
-        build.addText(Runtime.version().toString());
         Path origin = originOf(main);
         if (origin != null) {
             build.add(origin);
@@ -42,7 +41,7 @@ final class Build {
                 }
             }
         }
-        return "java-" + Long.toHexString(build.sum.getValue());
+        return "java-" + Long.toHexString(build.sum.getValue()) + " on " + Runtime.version();
     }
 
     /** Returns the jar, the folder or the source file of a class, or null if it has none. */
