@@ -45,7 +45,7 @@ int drivers::run_until_signal(const std::function<std::optional<int>()>& poll, R
 
 int follow(std::string_view group, std::uint32_t version, Application& application, int argc, char** argv) {
     drivers::ReplicaProgram program({std::string(group), version, {argv, argv + argc}});
-    return run_program(program, program.begin(application, drivers::SnapshotChecks::kOff));
+    return run_program(program, program.begin(application, drivers::SnapshotChecks::kInFork));
 }
 
 int follow_checked(std::string_view group, std::uint32_t version,
@@ -61,7 +61,7 @@ int follow_checked(std::string_view group, std::uint32_t version,
         drivers::print_error_line("follow_checked() has got a null pointer: give it an application");
         return 1;
     }
-    return run_program(program, program.begin(*application, drivers::SnapshotChecks::kOn));
+    return run_program(program, program.begin(*application, drivers::SnapshotChecks::kInNewRun));
 }
 
 }  // namespace fulmar

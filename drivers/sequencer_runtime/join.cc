@@ -46,7 +46,11 @@ Result<std::unique_ptr<Follower>> Follower::join(Client& client, FollowerOptions
 }
 
 Result<std::unique_ptr<Follower>> Follower::join(Client& client, FollowerOptions options, EndReason& reason) {
-    return drivers::join_checked(client, std::move(options), reason, nullptr);
+    auto checker = options.checks_snapshots && drivers::takes_snapshots(options)
+                       ? std::make_unique<drivers::ProcessChecker>(
+                             seconds(drivers::kCheckTimeoutSeconds), drivers::Interpreted{})
+                       : nullptr;
+    return drivers::join_checked(client, std::move(options), reason, std::move(checker));
 }
 
 Result<std::unique_ptr<Follower>> drivers::join_checked(Client& client, FollowerOptions options,

@@ -66,7 +66,7 @@ bool Migration::take(std::span<const std::byte> piece) {
         return false;
     }
     if (checker_ == nullptr) {
-        result_ = "not compared: give --check-snapshots";
+        result_ = "not compared: leave out --no-check-snapshots";
         return false;
     }
     index_ = head->snapshot.place.index;

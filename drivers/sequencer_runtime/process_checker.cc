@@ -15,7 +15,9 @@
 #include "config/text.h"
 #include "drivers/sequencer_runtime/disk_file.h"
 #include "drivers/sequencer_runtime/place_apart.h"
+#include "drivers/sequencer_runtime/program_fork.h"
 #include "drivers/workers/start_thread.h"
+#include "sequencer/application/host_snapshot.h"
 
 namespace fulmar::drivers {
 namespace {
@@ -102,12 +104,18 @@ Status run_check(CheckJob& job) {
         job.invocation.environment.push_back(
             kMigratedVariable + ("=" + std::to_string(static_cast<std::int64_t>(*hash))));
     }
+    const bool tries_fork = job.invocation.fork && !job.request.file;
     ProgramCopy copy;
     const Status started = copy.start(std::move(job.invocation),
-        std::static_pointer_cast<const DiskFile>(job.request.file)->descriptor(),
+        job.request.file ? static_cast<const DiskFile&>(*job.request.file).descriptor() : -1,
         job.request.is_urgent ? 0 : kCheckNicer);
     job.request.file.reset();  // The follower alone decides when an unfinished file goes.
-    return started ? watch_check(copy, job) : check_not_begun(started.error().message);
+    const Status checked = started ? watch_check(copy, job) : check_not_begun(started.error().message);
+    return checked || !tries_fork
+               ? checked
+               : fail(ErrorCode::kGeneric,
+                     checked.error().message +
+                         "; the check runs in a fork, so use follow_checked() if loading needs the program's threads, open files or shared memory");
 }
 
 class ProcessCheck final : public sequencer::SnapshotChecker::Check {
@@ -149,6 +157,39 @@ void tell_replica(const std::string& text) {
     }
 }
 
+/// A fork lacks the program's other threads, its files and its shared memory. Saving and loading the fresh
+/// state shows whether the application needs any of them.
+Status try_round_trip(std::uint32_t version, Application& fresh) {
+    constexpr int kCallsMax = 256;
+    struct Records final : SnapshotWriter {
+        std::vector<std::vector<std::byte>> all;
+        void write(std::span<const std::byte> record) override { all.emplace_back(std::from_range, record); }
+    } records;
+    bool is_complete = false;
+    // An exception fails each snapshot, which has an alarm of its own.
+    (void)sequencer::try_call("take_snapshot", [&] {
+        if (const std::optional<std::uint32_t> oldest = fresh.oldest_version()) {
+            fresh.on_version(version = *oldest);
+        }
+        (void)fresh.state_hash();
+        for (int calls = 0; !is_complete && calls < kCallsMax; ++calls) {
+            is_complete = fresh.take_snapshot(records, sequencer::HostSnapshot::kStepBytes);
+        }
+    });
+    Status loaded = Done{};
+    FULMAR_TRY_VOID(sequencer::try_call("load_snapshot", [&] {
+        for (const std::vector<std::byte>& record : records.all) {
+            tell_replica({kProgressMark});
+            loaded = loaded && is_complete && !record.empty() ? fresh.load_snapshot(record, version) : loaded;
+        }
+    }));
+    return loaded;
+}
+
+bool is_trial() {
+    return ::lseek(ProgramCopy::kFile, 0, SEEK_END) == 0;
+}
+
 }  // namespace
 
 ProcessChecker::ProcessChecker(Duration timeout, const Interpreted& program) : timeout_(timeout) {
@@ -166,9 +207,33 @@ ProcessChecker::ProcessChecker(Duration timeout, const Interpreted& program) : t
     }
 }
 
+void ProcessChecker::fork_for(const std::string& group, std::uint32_t version, Application& fresh) {
+    forks_[group] = std::make_shared<ProgramFork>([&] {
+        tell_replica({kProgressMark});
+        if (const Status tried = is_trial() ? try_round_trip(version, fresh) : Done{}; !tried) {
+            return tell_replica(sequencer::brief_cause(tried.error().message) + "\n");
+        }
+        serve_check(group, version, fresh, "");
+    });
+}
+
+Status ProcessChecker::prepare(const std::string& group, std::uint32_t version, Application& fresh) {
+    fork_for(group, version, fresh);
+    const auto trial = begin({.group = group, .is_urgent = true});
+    trial->wait();
+    const Status tried = trial->result().value_or(Done{});
+    return tried ? tried : Unexpected{failed_trial(group, tried.error())};
+}
+
 std::unique_ptr<sequencer::SnapshotChecker::Check> ProcessChecker::begin(Request request) {
-    return std::make_unique<ProcessCheck>(
-        std::make_shared<CheckJob>(CheckJob{std::move(request), invocation_, timeout_}));
+    const auto fork = forks_.find(request.group);
+    return std::make_unique<ProcessCheck>(std::make_shared<CheckJob>(CheckJob{std::move(request),
+        fork != forks_.end() ? Invocation{.fork = fork->second} : invocation_, timeout_}));
+}
+
+Error failed_trial(const std::string& group, const Error& why) {
+    return {why.code, "the snapshots of '" + group + "' cannot be checked: " + why.message +
+                          "; see \"Snapshots are checked\" in CHANGELOG.md"};
 }
 
 void serve_check(std::string_view group, std::uint32_t version, Application& fresh, std::string_view build) {
@@ -181,8 +246,9 @@ void serve_check(std::string_view group, std::uint32_t version, Application& fre
     if (const char* hash = std::getenv(kMigratedVariable)) {  // NOLINT(concurrency-mt-unsafe)
         request.migrated_hash = static_cast<std::uint64_t>(config::parse_int64(hash).value_or(0));
     }
-    const Status loaded =
-        sequencer::load_and_compare(request, version, fresh, [] { tell_replica({kProgressMark}); });
+    const Status loaded = is_trial() ? Done{} : sequencer::load_and_compare(request, version, fresh, [] {
+        tell_replica({kProgressMark});
+    });
     const char* const running = std::getenv(kBuildVariable);  // NOLINT(concurrency-mt-unsafe)
     if (!loaded && running != nullptr && running != build) {
         tell_replica(

@@ -14,6 +14,7 @@
 #include <system_error>
 #include <unistd.h>
 
+#include "drivers/sequencer_runtime/program_fork.h"
 #include "pmd_glue/polling_core.h"
 
 namespace fulmar::drivers {
@@ -32,10 +33,7 @@ const std::array<char, PATH_MAX> first_directory = [] {
 struct Launch {
     std::vector<char*> arguments;
     std::vector<char*> environment;
-    std::array<int, ProgramCopy::kReport + 1> descriptors;
-    int nice = 0;
-    pid_t parent = ::getpid();
-    std::optional<cpu_set_t> cpus = pmd_glue::spare_cpus();
+    CopySetup setup;
 };
 
 std::vector<char*> pointers_to(std::vector<std::string>& words) {
@@ -44,40 +42,20 @@ std::vector<char*> pointers_to(std::vector<std::string>& words) {
     return pointers;
 }
 
-/// A terminal or a supervisor sends these to all processes of a service. The parent decides what follows.
-/// The copy takes all other signals, although the thread that starts it does not.
-void block_only_group_signals() {
-    sigset_t signals;
-    (void)::sigemptyset(&signals);
-    for (const int each : {SIGINT, SIGTERM, SIGHUP}) {
-        (void)::sigaddset(&signals, each);
-    }
-    (void)::pthread_sigmask(SIG_SETMASK, &signals, nullptr);
-}
-
 /// It runs in the parent's memory, so it makes only system calls.
 void become_copy(const Launch& launch) {
-    (void)::prctl(PR_SET_PDEATHSIG, SIGKILL);
-    (void)::setpriority(PRIO_PROCESS, 0, launch.nice);
-    if (launch.cpus) {
-        (void)::sched_setaffinity(0, sizeof *launch.cpus, &*launch.cpus);
+    if (!launch.setup.apply()) {
+        return;
     }
-    const rlimit none{1, 1};  // With 0, Linux would still pipe a core file to a program.
-    (void)::setrlimit(RLIMIT_CORE, &none);
     [[maybe_unused]] const int stays_if_gone = ::chdir(first_directory.data());
-    int next = 0;
-    for (const int descriptor : launch.descriptors) {
-        (void)::dup2(descriptor, next++);
-    }
-    if (::syscall(SYS_close_range, next, ~0U, 0) != 0) {  // Linux has it from 5.9 on.
+    if (int next = ProgramCopy::kReport + 1;
+        ::syscall(SYS_close_range, next, ~0U, 0) != 0) {  // from Linux 5.9
         for (const int limit = ::getdtablesize(); next < limit; ++next) {
             (void)::close(next);
         }
     }
-    if (::getppid() == launch.parent) {
-        block_only_group_signals();
-        (void)::execve(kRunningBinary, launch.arguments.data(), launch.environment.data());
-    }
+    block_only_group_signals();
+    (void)::execve(kRunningBinary, launch.arguments.data(), launch.environment.data());
 }
 
 /// fork() would stop all threads while it copies a large state's page tables. posix_spawn() cannot tie the
@@ -99,6 +77,29 @@ std::string drain_pipe(int descriptor) {
 }
 
 }  // namespace
+
+void block_only_group_signals() {
+    sigset_t signals;
+    (void)::sigemptyset(&signals);
+    for (const int each : {SIGINT, SIGTERM, SIGHUP}) {
+        (void)::sigaddset(&signals, each);
+    }
+    (void)::pthread_sigmask(SIG_SETMASK, &signals, nullptr);
+}
+
+bool CopySetup::apply() const {
+    (void)::prctl(PR_SET_PDEATHSIG, SIGKILL);
+    (void)::setpriority(PRIO_PROCESS, 0, nice);
+    if (cpus) {
+        (void)::sched_setaffinity(0, sizeof *cpus, &*cpus);
+    }
+    const rlimit none{1, 1};  // With 0, Linux would still pipe a core file to a program.
+    (void)::setrlimit(RLIMIT_CORE, &none);
+    for (int next = 0; const int descriptor : descriptors) {
+        (void)::dup2(descriptor, next++);
+    }
+    return ::getppid() == parent;
+}
 
 Invocation Invocation::of_this_process() {
     Invocation invocation;
@@ -145,17 +146,20 @@ Status ProgramCopy::start(Invocation invocation, int file, int nicer) {
     const auto report = make_pipe();
     errors_ = errors[0];
     report_ = report[0];
-    const Launch launch{.arguments = pointers_to(invocation.arguments),
-        .environment = pointers_to(invocation.environment),
-        .descriptors = {null, null, errors[1], own(::fcntl(file, F_DUPFD_CLOEXEC, 0)), report[1]},
-        .nice = std::max(::getpriority(PRIO_PROCESS, 0), 0) + nicer};
-    if (std::min({std::ranges::min(launch.descriptors), errors_, report_}) >= 0 &&
-        ::access(kRunningBinary, X_OK) == 0) {
-        process_ = launch_copy(launch);
+    const CopySetup setup{
+        {null, null, errors[1], own(::fcntl(file < 0 ? null : file, F_DUPFD_CLOEXEC, 0)), report[1]},
+        std::max(::getpriority(PRIO_PROCESS, 0), 0) + nicer, ::getpid(), pmd_glue::spare_cpus()};
+    const bool has_descriptors = std::min({std::ranges::min(setup.descriptors), errors_, report_}) >= 0;
+    if (has_descriptors && invocation.fork) {
+        process_ = invocation.fork->launch(setup, invocation.environment);
+    } else if (has_descriptors && ::access(kRunningBinary, X_OK) == 0) {
+        process_ =
+            launch_copy({pointers_to(invocation.arguments), pointers_to(invocation.environment), setup});
     }
     if (process_ < 0) {
         const std::string why = std::system_category().message(errno);
-        return fail(ErrorCode::kGeneric, std::string("cannot run ") + kRunningBinary + ": " + why);
+        return fail(ErrorCode::kGeneric,
+            (invocation.fork ? "cannot fork" : std::string("cannot run ") + kRunningBinary) + ": " + why);
     }
     // If memory runs out, the kernel is to end the copy and not this process.
     // This file of a process with keys belongs to root until the exec has ended, and no event tells of that.

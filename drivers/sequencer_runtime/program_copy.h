@@ -1,10 +1,12 @@
-/// Runs this program once more, from the binary that is running, even if its file has been replaced. The copy
-/// shares no memory with this process, and gets only the descriptors below.
+/// Runs this program once more, from the binary that is running, even if its file has been replaced, or from
+/// a ProgramFork. The copy shares no memory with this process, and gets only the descriptors below.
 /// threads: one owner. The kernel kills the copy when that thread ends.
 #pragma once
 
 #include <array>
+#include <memory>
 #include <optional>
+#include <sched.h>
 #include <string>
 #include <sys/types.h>
 #include <vector>
@@ -21,10 +23,14 @@ struct Interpreted {
     std::vector<std::string> environment{};  ///< `NAME=value`; they replace those variables of a copy.
 };
 
+class ProgramFork;
+
 /// How this program was started.
 struct Invocation {
-    std::vector<std::string> arguments;
-    std::vector<std::string> environment;
+    std::vector<std::string> arguments{};
+    std::vector<std::string> environment{};
+    /// If it is set, the copy begins there, and the variables are added to those that it has.
+    std::shared_ptr<ProgramFork> fork{};
 
     [[nodiscard]] static Invocation of_this_process();
 };
@@ -41,7 +47,7 @@ class ProgramCopy {
     ProgramCopy(const ProgramCopy&) = delete;
     ProgramCopy& operator=(const ProgramCopy&) = delete;
 
-    /// The copy's nice value is higher than this thread's by `nicer`.
+    /// The copy's nice value is higher than this thread's by `nicer`. A negative `file` means /dev/null.
     [[nodiscard]] Status start(Invocation invocation, int file, int nicer);
     /// Waits up to `timeout`, and returns what the copy has written to kReport since the last call.
     [[nodiscard]] std::string read(Duration timeout);
@@ -64,5 +70,19 @@ class ProgramCopy {
     std::string said_;
     std::optional<int> end_;
 };
+
+/// What a new process does to become a copy. Both functions make only system calls.
+struct CopySetup {
+    std::array<int, ProgramCopy::kReport + 1> descriptors{};
+    int nice = 0;
+    pid_t parent = 0;
+    std::optional<cpu_set_t> cpus{};
+
+    /// Returns false if the parent has ended.
+    [[nodiscard]] bool apply() const;
+};
+/// A terminal or a supervisor sends these to all processes of a service. The parent decides what follows.
+/// The copy takes all other signals, although the thread that starts it does not.
+void block_only_group_signals();
 
 }  // namespace fulmar::drivers

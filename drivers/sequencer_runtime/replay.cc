@@ -32,7 +32,7 @@ void rehearse_snapshot(sequencer::TapePlayer& player, sequencer::SnapshotChecker
     sequencer::Replica& replica = player.rehearsal().replica();
     sequencer::Comparison& comparison = player.rehearsal().comparison();
     const std::uint64_t index = player.outcome().to;
-    sequencer::HostSnapshot snapshot(player.host(), replica, {.may_be_stub = true});
+    sequencer::HostSnapshot snapshot(player.host(), replica, {.may_be_stub = true, .is_checked = true});
     Status written = Done{};
     Result<bool> is_done = false;
     while (is_done && !*is_done) {

@@ -6,7 +6,6 @@
 #include <vector>
 
 #include "drivers/output/output.h"
-#include "drivers/sequencer_runtime/process_checker.h"
 
 namespace fulmar::drivers {
 namespace {
@@ -65,9 +64,8 @@ void ReplicaFlags::add_snapshot_flags() {
         ->capture_default_str()
         ->positive();
     command_.add_flag("--check-snapshots", wants_checks_,
-        std::string(
-            "Run this program again for each snapshot, to load it and compare the state before it counts") +
-            (checks_ == SnapshotChecks::kOn ? " (default)" : ""));
+        std::string("Check each snapshot by running this program again, to load it and compare the state") +
+            (checks_ == SnapshotChecks::kInFork ? " (default: a fork does that)" : " (default)"));
     command_
         .add_flag("--no-check-snapshots", wants_no_checks_,
             "Check no snapshots, which saves the memory of a second state")
@@ -108,9 +106,12 @@ std::optional<int> ReplicaFlags::parse(std::span<const std::string> arguments) {
     if (const auto status = command_.parse(static_cast<int>(words.size()), words.data())) {
         return status;
     }
-    if (wants_checks_ && checks_ == SnapshotChecks::kImpossible) {
+    if (checks_ == SnapshotChecks::kImpossible && (wants_checks_ || keeps_snapshots())) {
         print_error_line(
-            "--check-snapshots compares the application's state hash, and it has none: define one");
+            "the application has no state hash, so a field that its snapshots forget would be lost unnoticed: hash "
+            "every field, as in Python `def state_hash(self): h = fulmar.RunningHash(); "
+            "h.add(self.cash, self.loans); return h.value`, in Java by stateHash(), and in C by state_hash, or take no snapshots with "
+            "--from-start; see \"Applications need a state hash\" in CHANGELOG.md");
         return 2;
     }
     return std::nullopt;
@@ -121,6 +122,7 @@ Result<FollowerOptions> ReplicaFlags::apply(ClientOptions& driver) const {
     FULMAR_TRY_VOID(connection_.apply(driver, options.sequencer));
     FULMAR_TRY_VOID(rehearsal_->decoding().check());
     options.canary = rehearsal_->is_canary();
+    options.checks_snapshots = false;  // make_checker() has done that part.
     options.awaits_switch =
         options.awaits_switch || (connection_.file && !options.runs_beside && !options.canary);
     options.writes = !is_standby_ && !awaits_vote_;
@@ -135,9 +137,21 @@ Result<FollowerOptions> ReplicaFlags::apply(ClientOptions& driver) const {
     return options;
 }
 
-std::unique_ptr<sequencer::SnapshotChecker> ReplicaFlags::checker() const {
-    const bool is_on = wants_checks_ || (checks_ == SnapshotChecks::kOn && !wants_no_checks_);
-    return is_on ? std::make_unique<ProcessChecker>(seconds(check_timeout_s_), program_) : nullptr;
+bool ReplicaFlags::keeps_snapshots() const {
+    return !rehearsal_->is_replay() && !rehearsal_->is_canary() && takes_snapshots(options_);
+}
+
+std::unique_ptr<sequencer::SnapshotChecker> ReplicaFlags::make_checker(
+    const std::string& group, std::uint32_t version, Application& fresh) const {
+    if (wants_no_checks_ || checks_ == SnapshotChecks::kImpossible) {
+        return nullptr;
+    }
+    auto checker = std::make_unique<ProcessChecker>(seconds(check_timeout_s_), program_);
+    const bool has_checks = keeps_snapshots() || rehearsal_->is_replay() || rehearsal_->is_canary();
+    if (checks_ == SnapshotChecks::kInFork && !wants_checks_ && has_checks) {
+        checker->fork_for(group, version, fresh);
+    }
+    return checker;
 }
 
 PollingWishes ReplicaFlags::wishes() const {

@@ -12,17 +12,17 @@
 #include "drivers/client_runtime/polling_thread.h"
 #include "drivers/flags/flags.h"
 #include "drivers/sequencer_runtime/connection_flags.h"
-#include "drivers/sequencer_runtime/program_copy.h"
+#include "drivers/sequencer_runtime/process_checker.h"
 #include "drivers/sequencer_runtime/rehearsal_flags.h"
 #include "fulmar/sequencer.h"
 #include "sequencer/client/replica/snapshot_checker.h"
 
 namespace fulmar::drivers {
 
-/// Whether a replica checks its snapshots if no flag says so.
+/// Where a replica checks its snapshots if no flag says otherwise.
 enum class SnapshotChecks : std::uint8_t {
-    kOff,
-    kOn,
+    kInFork,
+    kInNewRun,
     kImpossible,  ///< The hash is computed from the snapshot, so a check would prove nothing.
 };
 
@@ -39,8 +39,11 @@ class ReplicaFlags {
     /// It is not for a replay.  errors: the login or the schema cannot be read.
     [[nodiscard]] Result<FollowerOptions> apply(ClientOptions& driver) const;
     [[nodiscard]] Sealing sealing() const { return connection_.sealing(); }
-    /// It is null if snapshots are not checked.
-    [[nodiscard]] std::unique_ptr<sequencer::SnapshotChecker> checker() const;
+    /// It is null if snapshots are not checked. It may fork, so call it before any thread is started.
+    [[nodiscard]] std::unique_ptr<sequencer::SnapshotChecker> make_checker(
+        const std::string& group, std::uint32_t version, Application& fresh) const;
+    /// Whether it takes snapshots that a replica may begin with.
+    [[nodiscard]] bool keeps_snapshots() const;
     [[nodiscard]] const RehearsalFlags& rehearsal() const { return *rehearsal_; }
     [[nodiscard]] PollingWishes wishes() const;
     [[nodiscard]] bool awaits_vote() const { return awaits_vote_; }
@@ -62,7 +65,7 @@ class ReplicaFlags {
     FollowerOptions options_;
     std::int64_t timeout_s_ = 0;
     std::int64_t interval_s_ = 60;
-    std::int64_t check_timeout_s_ = 30;
+    std::int64_t check_timeout_s_ = kCheckTimeoutSeconds;
     std::string start_ = "first";
     std::optional<std::string> cpu_;
     std::string idle_;

@@ -69,9 +69,10 @@ std::optional<int> ReplicaProgram::begin(Application& application, SnapshotCheck
     if (const auto status = flags_->parse(options_.arguments)) {
         return status;
     }
+    checker_ = flags_->make_checker(options_.group, options_.version, application);
     if (flags_->rehearsal().is_replay()) {
-        return flags_->rehearsal().run_replay(options_.group, options_.version, application,
-            flags_->checker().get(), [this] { return is_stopped(); });
+        return flags_->rehearsal().run_replay(
+            options_.group, options_.version, application, checker_.get(), [this] { return is_stopped(); });
     }
     ClientOptions& driver = client_.options();
     auto options = flags_->apply(driver);
@@ -96,16 +97,34 @@ std::optional<int> ReplicaProgram::begin(Application& application, SnapshotCheck
     if (const Status placed = client_.place(std::move(wishes), party, driver.on_error); !placed) {
         return print_failure(placed.error());
     }
+    if (checker_ && !stand_in_ && flags_->keeps_snapshots()) {
+        trial_ = checker_->begin({.group = options_.group, .is_urgent = true});
+    }
+    start_connect_timeout();
+    return std::nullopt;
+}
+
+void ReplicaProgram::start_connect_timeout() {
     if (!follower_options_.waits_for_cluster) {
         end_at_ = client_.waiter().now() + follower_options_.sequencer.connect_timeout;
     }
-    return std::nullopt;
+}
+
+std::optional<int> ReplicaProgram::await_trial(Instant now) {
+    attempt_at_ = now + milliseconds(2);
+    const std::optional<Status> tried = trial_->result();
+    if (!tried) {
+        return std::nullopt;
+    }
+    trial_.reset();
+    start_connect_timeout();
+    return *tried ? std::nullopt : leave(print_failure(failed_trial(options_.group, tried->error())));
 }
 
 std::optional<int> ReplicaProgram::begin_unconstructed(const std::string& why) {
     print_error_line("the constructor of '" + options_.group + "' threw: " + why);
     stand_in_ = std::make_unique<Unconstructed>(why);
-    return begin(*stand_in_, SnapshotChecks::kOn);
+    return begin(*stand_in_, SnapshotChecks::kInNewRun);
 }
 
 std::optional<int> ReplicaProgram::poll() {
@@ -119,7 +138,7 @@ std::optional<int> ReplicaProgram::poll() {
     }
     const Instant now = client_.waiter().now();
     if (!follower_) [[unlikely]] {
-        return now >= attempt_at_ ? start(now) : std::nullopt;
+        return now < attempt_at_ ? std::nullopt : trial_ ? await_trial(now) : start(now);
     }
     if (now >= end_at_) [[unlikely]] {
         return leave(1);
@@ -160,7 +179,7 @@ std::optional<int> ReplicaProgram::start(Instant now) {
     }
     EndReason refusal = EndReason::kNone;
     auto quick_starts = quick_start_folder(follower_options_, options_.version);
-    auto follower = join_checked(*client_.get(), std::move(follower_options_), refusal, flags_->checker(),
+    auto follower = join_checked(*client_.get(), std::move(follower_options_), refusal, std::move(checker_),
         flags_->awaits_vote(), std::move(quick_starts));
     if (!follower) {
         return leave(print_failure(follower.error()));
@@ -195,6 +214,7 @@ std::optional<int> ReplicaProgram::on_failure() {
 }
 
 std::optional<int> ReplicaProgram::leave(std::optional<int> status) {
+    trial_.reset();
     lines_.reset();
     follower_.reset();
     client_.set_resting(true);

@@ -54,6 +54,8 @@ class ReplicaProgram {
   private:
     [[nodiscard]] bool is_stopped() const { return is_stopped_.load(std::memory_order_relaxed); }
     [[nodiscard]] std::optional<int> start(Instant now);
+    [[nodiscard]] std::optional<int> await_trial(Instant now);
+    void start_connect_timeout();
     [[nodiscard]] std::optional<int> on_failure();
     [[nodiscard]] std::optional<int> leave(std::optional<int> status);
 
@@ -61,6 +63,8 @@ class ReplicaProgram {
     std::unique_ptr<Application> stand_in_;
     Application* application_ = nullptr;
     std::optional<ReplicaFlags> flags_;
+    std::unique_ptr<sequencer::SnapshotChecker> checker_;
+    std::unique_ptr<sequencer::SnapshotChecker::Check> trial_;  // null once it has passed
     FollowerOptions follower_options_;
     LastingClient client_;
     const Waker waker_ = client_.waiter().waker();

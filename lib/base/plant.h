@@ -179,6 +179,7 @@ enum class Plant : int {
     kQuickestHandsOver,    ///< a hand-over takes the state of the quickest replica
     kStandbyHandsOver,     ///< a hand-over does not wait for a writer that catches up
     kEarlierTrusted,       ///< a snapshot is trusted because its replica has diverged only later
+    kForeignQuickStart,    ///< a replica begins with the quick-start snapshot of another build
     kTakenInLaterTerm,     ///< an eager replica's output is sent to a later leader, which takes it
     kUncommittedSnapshot,  ///< an eager replica takes a snapshot of an index that is not committed
     kOutlivesCut,          ///< an eager replica goes on after the entries that it has read were cut

@@ -218,6 +218,11 @@ struct FollowerOptions {
     /// message, the follower ends with EndReason::kMustRestart. The applications of an eager replica must
     /// therefore have no effects outside the order.
     bool is_eager = false;
+    /// If true, a snapshot counts only after a fresh instance has loaded it and has the same state_hash().
+    /// For that, add() forks the process, and sets error() if the application cannot load a snapshot in the
+    /// fork, which has no other threads, open files or writable shared memory. If false, the members free the
+    /// log behind snapshots that may be unloadable.
+    bool checks_snapshots = true;
     /// If true, a replica does not wait for the application's first switch. It runs beside the active
     /// version, and takes over when the writers of that one are gone, or silent for two seconds.
     bool runs_beside = false;
@@ -280,15 +285,15 @@ class Follower {
 inline constexpr int kRestartStatus = 75;
 
 /// The main() of a program that runs one application; `--help` lists its flags. It waits for the media driver
-/// and the cluster. `--check-snapshots` turns on the checks of follow_checked(). The result is:
+/// and the cluster. It checks snapshots as FollowerOptions::checks_snapshots describes. The result is:
 /// - 0 after SIGINT or SIGTERM, 1 after a failure, and kRestartStatus if the state must be discarded;
 /// - the value of `--halt-status` after an operator's halt or retire. The default is 1, but a retired replica
 ///   with a cluster file waits for a signal, so that no supervisor starts it again with an empty state;
 /// - with `--replay`, the verdict of replay() (fulmar/rehearsal.h).
 int follow(std::string_view group, std::uint32_t version, Application& application, int argc, char** argv);
 
-/// Like follow(), but checks that each snapshot loads; `--no-check-snapshots` turns that off. For a check,
-/// the program is started again as a child process, which loads the snapshot and compares state_hash().
+/// Like follow(), but forks nothing. To check a snapshot, the program is started again as a child process,
+/// which runs main() up to this call. So the application may use threads and files in load_snapshot().
 /// `make` creates the application, once per process. If `make` throws, the cluster's status shows the error.
 int follow_checked(std::string_view group, std::uint32_t version,
     const std::function<std::unique_ptr<Application>()>& make, int argc, char** argv);

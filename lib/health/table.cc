@@ -375,7 +375,7 @@ constexpr auto kTable = std::to_array<KindRow>({
         "[[replica '{replica}' of {it}|{it} has a replica that]] would need [[about {time}|long]] after a restart",
         "<sequencer snapshot {subject}> shortens that once; to keep it short, [[{?no_folder}start the replica with --snapshots, and ]]"
         "[[{?unset}set `sequencer.recovery-time = \"10s\"` and have two writers|{?no_folder}have two writers|"
-        "{?alone}have two writers that keep up|{?doubted}restart it, since a snapshot was withdrawn|"
+        "{?alone}have two writers that keep up|{?doubted}restart it, since its state is in doubt|"
         "set `sequencer.recovery-time`, have two writers, and make its snapshots quick]]; "
         "or accept it with a `sequencer.recovery-time` above a sixth of that time"},
     {Kind::kCanaryDiffers, "canary_differs", kNotice, kApplication, "fulmar_sequencer_canary_differences", "",

@@ -114,8 +114,9 @@ Status FloodRun::open() {
     attached.dir = node_.driver() != nullptr ? node_.driver()->dir() : options_.dir;
     FULMAR_TRY(node, Node::open(attached, [this] { node_.poll(); }));
     application_node_ = std::move(node);
-    FULMAR_TRY(follower, Follower::join(application_node_->client(),
-                             {.sequencer = sequencer_, .replica = "a", .snapshots = ""}));
+    FULMAR_TRY(
+        follower, Follower::join(application_node_->client(),
+                      {.sequencer = sequencer_, .replica = "a", .snapshots = "", .checks_snapshots = false}));
     follower->add("echo", 1, application_);
     follower_ = std::move(follower);
     const Instant deadline = Node::clock_now() + kConnectTimeout;

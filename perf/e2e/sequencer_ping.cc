@@ -56,7 +56,8 @@ Status SequencerPing::start_application() {
                     .snapshots = "",
                     .start = names_.is_guest ? FirstIndex::kNow : FirstIndex::kOldest,
                     .is_optional = names_.is_guest,
-                    .is_eager = stage_.cluster.is_eager},
+                    .is_eager = stage_.cluster.is_eager,
+                    .checks_snapshots = false},
                 refusal_));
         follower->add(names_.application, 1, echo_);
         followers_.push_back(std::move(follower));

@@ -97,7 +97,8 @@ Result<double> ReplayRun::join() {
                                                                    .replica = "replay",
                                                                    .writes = false,
                                                                    .snapshots = folder_,
-                                                                   .from_start = true}));
+                                                                   .from_start = true,
+                                                                   .checks_snapshots = false}));
     follower->add("replay", 1, application);
     const Instant start = Node::clock_now();
     Progress progress(start, "messages read", stage_.options.json);

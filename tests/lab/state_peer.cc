@@ -54,7 +54,7 @@ class Tally final : public Application {
         if (record.size() > rest.size()) {
             return fail(ErrorCode::kGeneric, "the state is larger than this program's");
         }
-        std::memcpy(rest.data(), record.data(), record.size());
+        std::memcpy(rest.data(), record.data(), forgets ? 0 : record.size());
         offset_ = record.size() == rest.size() ? 0 : offset_ + record.size();
         return Done{};
     }
@@ -62,6 +62,8 @@ class Tally final : public Application {
         return is_stub_ ? 0 : base::digest(std::as_bytes(std::span(words_)));
     }
     [[nodiscard]] std::uint64_t count() const { return words_.front(); }
+
+    bool forgets = false;  ///< It loads nothing.
 
   private:
     const bool is_stub_;
@@ -99,7 +101,8 @@ int run_observer(int argc, char** argv) {
     const auto follower = Follower::join(*client, std::move(options)).value();
     std::istringstream list(names);
     for (std::string name; std::getline(list, name, ',');) {
-        follower->add(groups.emplace_back(name), 1, tallies.emplace_back(0, false));
+        tallies.emplace_back(0, false).forgets = name == "forgetful";
+        follower->add(groups.emplace_back(name), 1, tallies.back());
     }
     for (bool has_told = false; running && !follower->error();) {
         rest_after(follower->poll(client->now()));

@@ -112,17 +112,23 @@ namespace fulmar::sim {
     return seed % 5 == 3;
 }
 
+/// In a world whose application has bugs, the replicas have folders for quick starts, and a build is rolled
+/// back.
+[[nodiscard]] constexpr bool aims_at_quick_starts(std::uint64_t seed) {
+    return seed % 4 == 2 || seed % 8 == 7;
+}
+
 /// An operator halts the application, and its replicas and their host restart.
 [[nodiscard]] constexpr bool aims_at_halt(std::uint64_t seed) {
-    return seed % 16 == 2;
+    return seed % 16 == 1;
 }
 /// The cluster is restored to a request at which the application throws, which is mostly inside a batch.
 [[nodiscard]] constexpr bool aims_at_restore_to_fault(std::uint64_t seed) {
-    return seed % 16 == 6;
+    return seed % 16 == 5;
 }
 /// One of two writers answers wrongly.
 [[nodiscard]] constexpr bool aims_at_even_dispute(std::uint64_t seed) {
-    return seed % 16 == 10;
+    return seed % 16 == 9;
 }
 /// A lone replica answers wrongly and then throws, so each replay diverges before it ends.
 [[nodiscard]] constexpr bool aims_at_diverged_throw(std::uint64_t seed) {

@@ -181,6 +181,8 @@ pinned_seeds = [
     ['bugs', 'skip_after_restore', '128', '512', 'restored,timer_skipped'],
     # A replica starts from a hand-over's snapshot, and diverges in its replay.
     ['bugs', 'diverged_heir', '256', '512', 'handed_over,answered_otherwise,divergence_accepted'],
+    # A build that has taken quick-start snapshots is rolled back.
+    ['bugs', 'quick_starts', '2', '4', 'rolled_back,quick_started'],
     # A lone replica diverges and then throws in each replay.
     ['bugs', 'diverged_then_threw', '1024', '512', 'answered_otherwise,threw,build_corrected'],
 ]

@@ -324,6 +324,8 @@ constexpr std::array kBugs{
         "a hand-over takes the state of the quickest replica"},
     PlantRow{Plant::kEarlierTrusted, "earlier-trusted",
         "a snapshot is trusted because its replica has diverged only later"},
+    PlantRow{Plant::kForeignQuickStart, "foreign-quick-start",
+        "a replica begins with the quick-start snapshot of a build that was rolled back"},
 };
 constexpr std::array kInboxes{
     PlantRow{Plant::kDropUncounted, "drop-uncounted",

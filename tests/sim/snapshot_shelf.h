@@ -34,6 +34,7 @@ class SnapshotShelf final : public sequencer::SnapshotStore {
         bool has_folder = true;
         std::map<std::string, std::shared_ptr<File>> stored{};
         std::uint64_t loaded = 0;  ///< starts from a snapshot, of the folder or of the members
+        bool is_for_quick_starts = false;
     };
 
     explicit SnapshotShelf(Files& files) : files_(files) {}
@@ -42,6 +43,7 @@ class SnapshotShelf final : public sequencer::SnapshotStore {
         return std::shared_ptr<sequencer::SnapshotFile>(std::make_shared<File>());
     }
     [[nodiscard]] bool has_folder() const override { return files_.has_folder; }
+    [[nodiscard]] bool is_for_quick_starts() const override { return files_.is_for_quick_starts; }
     [[nodiscard]] std::vector<std::string> names() const override {
         std::vector<std::string> names;
         names.reserve(files_.stored.size());
@@ -52,10 +54,12 @@ class SnapshotShelf final : public sequencer::SnapshotStore {
     }
     [[nodiscard]] std::string path_of(const std::string& name) const override { return name; }
     [[nodiscard]] Result<std::shared_ptr<sequencer::SnapshotFile>> open(const std::string& name) override {
+        if (!files_.stored.contains(name)) {
+            return fail(ErrorCode::kGeneric, "it is deleted");
+        }
         return std::shared_ptr<sequencer::SnapshotFile>(files_.stored.at(name));
     }
     void set_aside(const std::string& name) override { files_.stored.erase(name); }
-    /// The simulated followers have one application, so there is no suffix.
     void store(std::shared_ptr<sequencer::SnapshotFile> file, std::uint64_t index,
         std::string_view suffix) override {
         while (files_.stored.size() > 1) {

@@ -83,8 +83,24 @@ void take_items(const sbe::Decoder<RetentionAnswer>& answer, RetentionView& view
     }
 }
 
+void take_quick_starts(std::span<const std::byte> tail, RetentionView& view) {
+    if (const auto answer = sbe::Decoder<sequencer::QuickStartsAnswer>::decode(tail)) {
+        for (const auto each : answer->group<"snapshots">()) {
+            view.quick_starts.push_back({each.get<"application">(), each.get<"version">(),
+                each.get<"index">(), base::printable(each.data<"replica">())});
+        }
+    }
+}
+
 nlohmann::ordered_json kept_application_json(
-    const sequencer::ApplicationRetention& application, std::int64_t now_ns) {
+    const sequencer::ApplicationRetention& application, const RetentionView& view, std::int64_t now_ns) {
+    Json quick_starts = Json::array();
+    for (const sequencer::QuickStart& each : view.quick_starts) {
+        if (each.application == application.id) {
+            quick_starts.push_back(
+                {{"index", each.index}, {"version", each.version}, {"replica", each.replica}});
+        }
+    }
     nlohmann::ordered_json snapshots = nlohmann::ordered_json::array();
     for (const sequencer::KeptSnapshot& snapshot : application.snapshots) {
         snapshots.push_back({{"index", snapshot.place.index}, {"position", snapshot.place.position},
@@ -94,7 +110,7 @@ nlohmann::ordered_json kept_application_json(
     }
     return {{"name", application.name}, {"role", word_among(kReplicaRoleWords, application.role)},
         {"required", application.is_required}, {"first_index", application.first_index},
-        {"snapshots", std::move(snapshots)}};
+        {"snapshots", std::move(snapshots)}, {"quick_starts", std::move(quick_starts)}};
 }
 
 }  // namespace
@@ -103,7 +119,7 @@ Result<RetentionView> view_retention(StatusSource& line) {
     RetentionView view;
     for (std::int32_t first = 0;;) {
         FULMAR_TRY(bytes, line.ask({StatusTopic::kRetention, first}));
-        FULMAR_TRY(answer, MemberAnswer<RetentionAnswer>::read(std::move(bytes)));
+        FULMAR_TRY(answer, MemberAnswer<RetentionAnswer>::read(bytes));
         view.is_active = answer->get<"isActive">() != 0;
         view.oldest = {.index = answer->get<"oldestIndex">(), .time_ns = answer->get<"oldestTime">()};
         view.time_kept = nanoseconds(answer->get<"timeKept">());
@@ -116,6 +132,7 @@ Result<RetentionView> view_retention(StatusSource& line) {
         }
         take_items(*answer, view);
         if (answer->get<"nextItem">() <= first) {
+            take_quick_starts(std::span(bytes).subspan(answer->encoded_length()), view);
             return view;
         }
         first = answer->get<"nextItem">();
@@ -132,7 +149,7 @@ nlohmann::ordered_json retention_json(const OrderStatus& status) {
     }
     Json applications = Json::array();
     for (const sequencer::ApplicationRetention& application : view.applications) {
-        applications.push_back(kept_application_json(application, status.time_ns));
+        applications.push_back(kept_application_json(application, view, status.time_ns));
     }
     Json alarms = Json::array();
     for (const sequencer::RetentionAlarm& alarm : view.alarms) {
@@ -175,6 +192,12 @@ void print_retention(const OrderStatus& status) {
                 base::size_text(snapshot.length),
                 base::duration_text(
                     nanoseconds(std::max(status.time_ns - snapshot.place.time_ns, std::int64_t{0}))));
+        }
+        for (const sequencer::QuickStart& each : view.quick_starts) {
+            if (each.application == application.id) {
+                fmt::print("  at index {}: version {}, only in the folder of replica '{}'\n", each.index,
+                    each.version, each.replica);
+            }
         }
     }
 }

@@ -41,8 +41,7 @@ void print_versions(const VersionStatus& versions) {
         unchecked += (unchecked.empty() ? "" : ", ") + base::printable(replica.name);
     }
     if (!unchecked.empty()) {
-        fmt::print(
-            "    snapshots are not checked by {}; that takes a state hash, and in C++ follow_checked<App>() or --check-snapshots\n",
+        fmt::print("    snapshots are not checked by {}; upgrade them, and leave out --no-check-snapshots\n",
             unchecked);
     }
     if (!versions.changes.empty() || !versions.waiting.empty()) {

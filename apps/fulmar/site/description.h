@@ -83,7 +83,6 @@ struct Description {
     std::string name;
     layout::LinkMode round = layout::LinkMode::kRequire;
     bool has_shared_user = false;
-    bool has_quick_starts = false;
     Words operators{};
     Words readers{};
     /// These may still have services of the site.

@@ -17,7 +17,8 @@ void top_keys(auto& keys, auto& site) {
     keys.key("name", site.name);
     keys.key("secure", site.round);
     keys.key("shared-user", site.has_shared_user);
-    keys.key("quick-starts", site.has_quick_starts);
+    bool has_no_effect = false;  // The sites of 0.5.0 have this key.
+    keys.key("quick-starts", has_no_effect);
     keys.key("operators", site.operators);
     keys.key("readers", site.readers);
     keys.key("former-machines", site.former_machines);

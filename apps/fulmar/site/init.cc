@@ -72,7 +72,6 @@ Result<site::Description> describe_new_site(const InitOptions& options) {
         .operators = options.operators,
         .readers = options.readers};
     described.members = std::move(members);
-    described.has_quick_starts = true;
     for (const std::string& gateway : options.gateways) {
         described.gateways.push_back({gateway});
     }

@@ -267,9 +267,6 @@ class Renderer {
             }
         }
         add_applications(settings);
-        if (site_.has_quick_starts) {
-            settings.set("sequencer.recovery-time", "10s");
-        }
         override_with(settings, site_.settings);
         override_with(settings, member.settings);
         if (site_.is_sealed()) {

@@ -11,6 +11,7 @@
 #include "drivers/bindings/c/loans.h"
 #include "fulmar/application.h"
 #include "fulmar/c.h"
+#include "sequencer/application/records_hash.h"
 
 namespace fulmar::c {
 
@@ -38,7 +39,7 @@ struct Observer {
     fulmar_status abandoned = FULMAR_OK;
 };
 
-class TableApplication final : public Application {
+class TableApplication final : public Application, public sequencer::RecordsHash {
   public:
     /// The observer outlives it.  errors: it throws a std::exception.
     TableApplication(const Factory& factory, Observer& observer);
@@ -46,7 +47,8 @@ class TableApplication final : public Application {
     TableApplication(const TableApplication&) = delete;
     TableApplication& operator=(const TableApplication&) = delete;
 
-    [[nodiscard]] bool has_own_hash() const { return table_.state_hash != nullptr; }
+    [[nodiscard]] bool has_own_hash() const override { return table_.state_hash != nullptr; }
+    [[nodiscard]] std::uint64_t hash_of_records() const override;
 
     void on_message(const Sequenced& message, Turn& turn) override;
     void on_timer(std::uint64_t timer, Turn& turn) override;
@@ -72,7 +74,6 @@ class TableApplication final : public Application {
     template <class Write>
     [[nodiscard]] Result<bool> with_writer(SnapshotWriter& writer, Write&& write) const;
     [[nodiscard]] bool write_state(SnapshotWriter& writer, std::size_t bytes_wanted) const;
-    [[nodiscard]] std::uint64_t hash_of_records() const;
 
     void check(fulmar_status status) const {
         if (status != FULMAR_OK) [[unlikely]] {

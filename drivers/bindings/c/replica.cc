@@ -59,7 +59,7 @@ class ReplicaObject final : public Object {
             return status_ = program_.begin_unconstructed(thrown.what());
         }
         return status_ = program_.begin(*application_, application_->has_own_hash()
-                                                           ? drivers::SnapshotChecks::kOn
+                                                           ? drivers::SnapshotChecks::kInNewRun
                                                            : drivers::SnapshotChecks::kImpossible);
     }
     std::optional<int> poll() {

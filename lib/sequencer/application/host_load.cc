@@ -46,7 +46,8 @@ Status HostLoad::take_record(std::uint16_t kind, std::span<const std::byte> reco
         case SnapshotRun::kId: return take_as<SnapshotRun>(record);
         case SnapshotApplication::kId: return take_as<SnapshotApplication>(record);
         case SnapshotEnd::kId: return take_as<SnapshotEnd>(record);
-        default: return Done{};  // The head repeats what the other records say.
+        case SnapshotHead::kId: return take_as<SnapshotHead>(record);
+        default: return Done{};
     }
 }
 
@@ -58,6 +59,11 @@ Status HostLoad::take_as(std::span<const std::byte> record) {
     }
     constexpr bool kHasLongerForm = std::is_same_v<M, SnapshotGroup> || std::is_same_v<M, SnapshotOutput>;
     return on(*message, kHasLongerForm ? record : record.subspan(message->encoded_length()));
+}
+
+Status HostLoad::on(const sbe::Decoder<SnapshotHead>& head, std::span<const std::byte>) {
+    head_hash_ = head.get<"hash">();
+    return Done{};
 }
 
 Status HostLoad::on(const sbe::Decoder<SnapshotBegin>& begin, std::span<const std::byte>) {
@@ -201,7 +207,11 @@ Status HostLoad::end_group() {
     if (!hash) {
         return unfit(replica_->group(), "cannot check the snapshot: " + hash.error().message);
     }
-    if (*hash != hash_) {
+    const bool has_both_kinds = head_hash_.value_or(hash_) != hash_;
+    if (*hash != hash_ &&
+        (has_both_kinds ? *hash == head_hash_ : replica_->states().is_hash_of_records(hash_))) {
+        replica_->states().note_hash_of_records();
+    } else if (*hash != hash_) {
         has_other_state_ = true;
         return unfit(replica_->group(),
             "has a different state after loading than when the snapshot was taken: "

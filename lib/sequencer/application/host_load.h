@@ -50,6 +50,7 @@ class HostLoad {
     [[nodiscard]] Status on(
         const sbe::Decoder<SnapshotApplication>& record, std::span<const std::byte> payload);
     [[nodiscard]] Status on(const sbe::Decoder<SnapshotEnd>& end, std::span<const std::byte> payload);
+    [[nodiscard]] Status on(const sbe::Decoder<SnapshotHead>& head, std::span<const std::byte> payload);
     /// Checks the current group's state hash, after all of its records have been read.
     [[nodiscard]] Status end_group();
     [[nodiscard]] Unexpected<Error> refuse(const std::string& why) const { return frames_.refuse(why); }
@@ -65,6 +66,7 @@ class HostLoad {
     Replica* replica_ = nullptr;   // the current group's; null if the group is skipped
     std::uint32_t version_ = 0;    // the application version that wrote the current group
     std::uint64_t hash_ = 0;
+    std::optional<std::uint64_t> head_hash_;
     std::optional<StoredRunningHash> running_;
     bool has_other_state_ = false;
     bool has_other_running_hash_ = false;

@@ -66,6 +66,7 @@ HostSnapshot::HostSnapshot(ApplicationHost& host, Replica& replica, const Origin
       replicas_{&replica},
       has_head_(true),
       may_be_stub_(origin.may_be_stub),
+      is_checked_(origin.is_checked),
       described_{.application = origin.application,
           .version = listed_version(replica),
           .place = {host.position(), host.index(), host.order().time_ns()},
@@ -223,7 +224,10 @@ Status HostSnapshot::end_application() {
             "take_snapshot wrote no record, although the application has loaded some and state_hash does not "
             "show that they are gone; write at least one record, even of an empty state");
     }
-    if (calls_to_write_ == 0 && may_be_stub() && !watch.has_changed) {
+    // C++ demands a state_hash of an application that needs none. Such a stub returns 0, and passes any
+    // check.
+    const bool check_decides = is_checked_ && (watch.last != 0 || replica().states().names_its_hash());
+    if (calls_to_write_ == 0 && may_be_stub() && !watch.has_changed && !check_decides) {
         is_stub_ = seems_empty_ = true;
         return failure(
             "take_snapshot wrote no record and state_hash has never changed, so they seem to be stubs; "
@@ -295,7 +299,8 @@ void HostSnapshot::write_group() {
     const auto fill = [&](auto& to) {
         to.template set<"version">(replica.version())
             .template set<"first">(rehearsed_first().value_or(outbox.first()))
-            .template set<"hash">(hashes_[group_].full)
+            .template set<"hash">(
+                has_head_ ? hashes_[group_].of_records.value_or(hashes_[group_].full) : hashes_[group_].full)
             .template data<"name">(replica.group());
     };
     if (const std::optional<StoredRunningHash>& running = hashes_[group_].running) {

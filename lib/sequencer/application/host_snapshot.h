@@ -44,6 +44,7 @@ class HostSnapshot {
         std::int64_t term = 0;
         /// The program may never have needed a snapshot, so its take_snapshot may be an empty stub.
         bool may_be_stub = false;
+        bool is_checked = false;  ///< A fresh instance will load it, and compare its state.
     };
 
     /// Writes format version 1.
@@ -105,6 +106,7 @@ class HostSnapshot {
     std::vector<StateComparison::SnapshotHashes> hashes_;  // of the replicas that are prepared
     const bool has_head_ = false;
     const bool may_be_stub_ = false;
+    const bool is_checked_ = false;
     KeptSnapshot described_;
     const Sink* sink_ = nullptr;  // during a step
     std::vector<std::byte> buffer_;

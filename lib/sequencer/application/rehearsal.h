@@ -27,6 +27,7 @@ class Rehearsal final : private Application {
           replica_(host.add(group, version, *this)),
           comparison_(replica_.outbox(), to) {
         replica_.agreement().rehearse(comparison_);
+        replica_.states().find_hash_kinds(build);
     }
 
     /// Calls `pause` once, before the build receives this index or a later one.

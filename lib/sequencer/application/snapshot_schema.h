@@ -35,7 +35,8 @@ struct SnapshotWriterOf
 
 /// Begins the records of one application, and gives its name and version.
 /// first: the sequence number of the application's first output that is not in the order yet.
-/// hash: the hash of the replica's state (StateComparison::state_hash()).
+/// hash: the hash of the replica's state (StateComparison::state_hash()). If SnapshotHead has another one,
+/// that one comes from state_hash() and this one from the records. Otherwise it may be of either kind.
 struct SnapshotGroup : sbe::Message<SnapshotSchema, "SnapshotGroup", 4,
                            sbe::Field<"version", 1, std::uint32_t>, sbe::Field<"first", 2, std::uint64_t>,
                            sbe::Field<"hash", 3, std::uint64_t>, sbe::Data<"name", 4, sbe::VarAscii>> {};

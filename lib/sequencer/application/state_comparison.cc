@@ -63,6 +63,27 @@ const StateAt* StateComparison::record_full_cheaply(std::uint64_t period, std::u
     return &full_hashes_.add({index, hash_with(watch_.last), rules_.version()});
 }
 
+// ---- kinds of full hashes
+
+bool StateComparison::is_hash_of_records(std::uint64_t stored) {
+    std::optional<std::uint64_t> hash;
+    return names_its_hash() && try_call(name_of(Callback::kTakeSnapshot), [&] {
+        hash = hash_with(records_->hash_of_records());
+    }) && hash == stored;
+}
+
+bool StateComparison::is_of_own_kind(const StateAt& logged, std::uint64_t own_hash) {
+    if (records_ == nullptr || logged.is_named == records_->has_own_hash()) {
+        return true;
+    }
+    if (logged.is_named) {
+        return false;
+    }
+    has_matched_unnamed_ |= own_hash == logged.hash;
+    has_met_records_ |= !has_matched_unnamed_;
+    return has_matched_unnamed_;
+}
+
 // ---- running hashes
 
 Result<std::optional<std::uint64_t>> StateComparison::sample_running(std::uint64_t index) {
@@ -108,6 +129,13 @@ Result<StateComparison::SnapshotHashes> StateComparison::hash_for_snapshot(
     SnapshotHashes hashes{next_output == state_.outbox.next() ? full : hash_with(watch_.last, next_output)};
     if (const auto running = sample_running(index); running && *running) {
         hashes.running = {**running, running_.correction};
+    }
+    // The snapshots of a hand-over must be equal in all replicas.
+    if (has_met_records_ && !rules_.hand_over() && !agreement_.is_rehearsing()) {
+        std::uint64_t hash = 0;
+        FULMAR_TRY_VOID(
+            guard_.try_marked(Callback::kStateHash, index, [&] { hash = records_->hash_of_records(); }));
+        hashes.of_records = hash_with(hash);
     }
     return hashes;
 }
@@ -206,7 +234,8 @@ void StateComparison::on_state_hash(const StateAt& state, std::string_view by) {
     HashSeries& series = state.is_running ? running_hashes_ : full_hashes_;
     const auto own = std::ranges::find(series.states, state.index, &StateAt::index);
     if (own == series.states.end() || own->version != state.version ||
-        rules_.foresight().covers(state.index) || agreement_.divergence()) {
+        rules_.foresight().covers(state.index) || agreement_.divergence() ||
+        (!state.is_running && !is_of_own_kind(state, own->hash))) {
         return;
     }
     if (own->hash == state.hash && name_ != by && !agreement_.is_yielding()) {

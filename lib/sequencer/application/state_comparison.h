@@ -20,6 +20,7 @@
 #include "fulmar/result.h"
 #include "sequencer/application/call_guard.h"
 #include "sequencer/application/group_agreement.h"
+#include "sequencer/application/records_hash.h"
 #include "sequencer/application/state_hashes.h"
 #include "sequencer/application/timers.h"
 #include "sequencer/application/version_rules.h"
@@ -41,11 +42,14 @@ class StateComparison {
     struct SnapshotHashes {
         std::uint64_t full = 0;
         std::optional<StoredRunningHash> running{};
+        std::optional<std::uint64_t> of_records{};  ///< for replicas that have no state_hash
     };
 
     StateComparison(
         const State& state, GroupAgreement& agreement, CallGuard& guard, const VersionRules& rules)
-        : state_(state), agreement_(agreement), guard_(guard), rules_(rules) {}
+        : state_(state), agreement_(agreement), guard_(guard), rules_(rules) {
+        find_hash_kinds(state.application);
+    }
 
     // ---- settings
 
@@ -57,6 +61,17 @@ class StateComparison {
     void allow_running_hashes(bool is_allowed) { logs_running_ = is_allowed; }
     /// Sets the replica's name in the log. A logged hash with this name proves no agreement with another.
     void set_name(std::string name) { name_ = std::move(name); }
+
+    // ---- kinds of full hashes
+
+    /// An Application that wraps a build must pass that build.
+    void find_hash_kinds(const Application& build) { records_ = dynamic_cast<const RecordsHash*>(&build); }
+    /// Whether it has a state_hash, and other builds of its version may lack one.
+    [[nodiscard]] bool names_its_hash() const { return records_ != nullptr && records_->has_own_hash(); }
+    /// Whether a snapshot's hash is that of the records of the state that has just been loaded.
+    [[nodiscard]] bool is_hash_of_records(std::uint64_t stored);
+    /// This version has had builds without a state_hash. Its snapshots get their kind of hash too.
+    void note_hash_of_records() { has_met_records_ = names_its_hash(); }
 
     // ---- comparing
 
@@ -125,6 +140,8 @@ class StateComparison {
     [[nodiscard]] TimedStates::Revision revision() const {
         return {guard_.cause(), rules_.rules_read(), rules_.version()};
     }
+    /// Whether a logged full hash is known to be of this replica's kind.
+    [[nodiscard]] bool is_of_own_kind(const StateAt& logged, std::uint64_t own_hash);
     void warn_uncompared(std::uint64_t index, const Error& why) const;
     /// Warns once if this kind of hash pauses the replica for long.
     void check_cost(HashSeries& series, Callback callback);
@@ -143,6 +160,10 @@ class StateComparison {
     RunningState running_;
     HashSeries running_hashes_;
     HashSeries full_hashes_;
+
+    const RecordsHash* records_ = nullptr;
+    bool has_met_records_ = false;
+    bool has_matched_unnamed_ = false;  // So the replicas that name no kind have this replica's.
 
     HashWatch watch_;
     bool has_real_snapshots_ = false;

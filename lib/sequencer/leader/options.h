@@ -41,7 +41,7 @@ struct LeaderOptions {
     Duration queue_time = milliseconds(100);
     /// A replica is asked for a quick-start snapshot when a restart would repeat so much work. With 0, no
     /// recovery counts as slow either. If it is not set, only that warning remains.
-    std::optional<Duration> recovery_time{};
+    std::optional<Duration> recovery_time = seconds(10);
 
     [[nodiscard]] bool lists(std::string_view name) const {
         return applications.empty() || std::ranges::find(applications, name) != applications.end();

@@ -153,6 +153,14 @@ void append_restart(const RestartReport& restart, std::vector<std::byte>& messag
     message.insert(message.end(), tail.begin(), tail.end());
 }
 
+void append_snapshots(const ReplicaHeartbeat& heartbeat, std::vector<std::byte>& message) {
+    if (heartbeat.quick_start != 0 || heartbeat.names_its_hash) {
+        message.append_range(encoded<AttendSnapshots>(0, [&](sbe::Encoder<AttendSnapshots>& to) {
+            to.set<"quickStart">(heartbeat.quick_start).set<"namesItsHash">(heartbeat.names_its_hash ? 1 : 0);
+        }));
+    }
+}
+
 void append_program(const ProgramReport& program, std::vector<std::byte>& message) {
     message.append_range(encoded<AttendProgram>(0, [&](sbe::Encoder<AttendProgram>& to) {
         to.set<"program">(program.digest)
@@ -193,6 +201,11 @@ void take_states(std::span<const std::byte> tail, ReplicaHeartbeat& heartbeat) {
         if (const auto restart = sbe::Decoder<AttendRestart>::decode(tail)) {
             heartbeat.restart = restart_in(*restart);
             tail = tail.subspan(restart->encoded_length());
+        }
+        if (const auto snapshots = sbe::Decoder<AttendSnapshots>::decode(tail)) {
+            heartbeat.quick_start = snapshots->get<"quickStart">();
+            heartbeat.names_its_hash = snapshots->get<"namesItsHash">() != 0;
+            tail = tail.subspan(snapshots->encoded_length());
         }
         if (const auto program = sbe::Decoder<AttendProgram>::decode(tail)) {
             heartbeat.program = {program->get<"program">(), program->get<"needsFirst">() != 0,
@@ -316,6 +329,7 @@ std::vector<std::byte> encode_heartbeat(const ReplicaHeartbeat& heartbeat) {
         append_member(heartbeat.member, message);
         if (heartbeat.restart) {
             append_restart(*heartbeat.restart, message);
+            append_snapshots(heartbeat, message);
         }
         if (heartbeat.program != ProgramReport{}) {
             append_program(heartbeat.program, message);

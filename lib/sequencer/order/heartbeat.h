@@ -76,8 +76,8 @@ struct BuildReport {
     bool operator==(const BuildReport&) const = default;
 };
 
-/// Whether a replica can take a quick-start snapshot, which goes only into its own folder. kDoubted lasts
-/// from the withdrawal of a snapshot until the replica restarts.
+/// Whether a replica can take a quick-start snapshot, which goes only into its own folder. kDoubted means
+/// that its state may be wrong. After the withdrawal of a snapshot, that lasts until the replica restarts.
 enum class QuickSnapshots : std::uint8_t {
     kNoFolder = 0,
     kAble = 1,
@@ -144,6 +144,9 @@ struct ReplicaHeartbeat {
     std::optional<std::int32_t> member{};
     std::optional<RestartReport> restart{};  ///< It is sent only with BuildReport::votes too.
     ProgramReport program{};                 ///< The same holds for this.
+    // These two are sent only with `restart`.
+    std::uint64_t quick_start = 0;  ///< the index of the newest snapshot in the replica's folder, or 0
+    bool names_its_hash = false;    ///< StateComparison::names_its_hash()
 
     bool operator==(const ReplicaHeartbeat&) const = default;
 };

@@ -111,10 +111,16 @@ struct AttendRestart
     : sbe::Message<AttendSchema, "AttendRestart", 16, sbe::Field<"work", 1, std::int64_t>,
           sbe::Field<"pause", 2, std::int64_t>, sbe::Field<"quickSnapshots", 3, std::uint8_t>> {};
 
-/// Extends a heartbeat with a ProgramReport (heartbeat.h). It follows the AttendStates, and any AttendMember
-/// and AttendRestart.
+/// Extends a heartbeat with ReplicaHeartbeat::quick_start and ::names_its_hash (heartbeat.h). It follows the
+/// AttendRestart, and is left out if both are 0.
+struct AttendSnapshots
+    : sbe::Message<AttendSchema, "AttendSnapshots", 20, sbe::Field<"quickStart", 1, std::uint64_t>,
+          sbe::Field<"namesItsHash", 2, std::uint8_t>> {};
+
+/// Extends a heartbeat with a ProgramReport (heartbeat.h). It follows the AttendStates, and any AttendMember,
+/// AttendRestart and AttendSnapshots.
 struct AttendProgram
-    : sbe::Message<AttendSchema, "AttendProgram", 20, sbe::Field<"program", 1, std::uint64_t>,
+    : sbe::Message<AttendSchema, "AttendProgram", 21, sbe::Field<"program", 1, std::uint64_t>,
           sbe::Field<"needsFirst", 2, std::uint8_t>, sbe::Field<"awaitsByDefault", 3, std::uint8_t>> {};
 
 /// Extends an answer if the replica is to take a snapshot for its folder now. It follows the AttendStates.

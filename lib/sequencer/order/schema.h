@@ -115,7 +115,10 @@ struct StateHash
 /// Logs a replica's Application::running_hash(), so that the other replicas can compare it with their own
 /// (lib/decisions/0093). It needs level 4 of the log.
 /// runningHash: the hash of the state after runningIndex.
-/// atIndex, hash: always 0. Earlier builds read this event as a StateHash, and the zeros make them ignore it.
+/// atIndex, hash: 0. Earlier builds read this event as a StateHash, and the zeros make them ignore it.
+///
+/// If runningIndex is 0 instead, atIndex and hash are those of a StateHash, and the hash is known to come
+/// from state_hash() and not from records. Builds up to 0.5.0 ignore that form, which needs no level.
 struct RunningStateHash
     : sbe::Message<SequencerSchema, "RunningStateHash", StateHash::kId, TermField, IndexField, TimeField,
           SessionField, SourceField, sbe::Field<"atIndex", 7, std::uint64_t>,

@@ -101,6 +101,7 @@ void Retention::follow_leadership() {
     replicas_.clear();
     asks_.clear();
     doubts_.clear();
+    quick_starts_ = {};
     limits_ = host_.limits();
     // What a former term has appended is either applied or lost.
     appended_until_ = released_ = members_asked_at_ = 0;
@@ -145,6 +146,7 @@ void Retention::plan() {
     view_ = describe_retention(
         inputs, {claims, plan_, asks_, oldest, recent.value_or(oldest), retention_.has_value(),
                     host_.member_addresses(), host_.snapshot_troubles()});
+    view_.quick_starts = quick_starts_.review(claims_);
     view_.oldest.time_ns = is_time_known ? oldest.time_ns : 0;
     if (!term_) {
         return;
@@ -259,6 +261,7 @@ Result<HeartbeatAnswer> Retention::on_heartbeat(ReplicaHeartbeat heartbeat, Prin
     const RetentionInputs inputs = current_inputs();
     replica->joined_at = replica->joined_at < 0 ? inputs.end : replica->joined_at;
     replica->is_asked_quick = false;
+    quick_starts_.take(heartbeat);
     measure_lag(replicas_.of(application->id), *replica, inputs.order.index(), now_);
     record(*application, *replica, principal);
     if (knows_replicas() || inputs.end >= plan_.full_at) {
@@ -480,6 +483,18 @@ Status Retention::withdraw(std::string_view name, std::uint64_t index) {
     follow_leadership();
     if (!is_settled()) {
         return Unexpected{try_again("the command waits for the log")};
+    }
+    // A withdrawal outdates the files in all folders, also if the members do not have the snapshot.
+    for (const QuickStart& each : quick_starts_.review(claims_)) {
+        if (const ClaimedApplication& application = *claims_.find(each.application);
+            each.index == index && application.name == name &&
+            std::ranges::none_of(application.snapshots,
+                [index](const KeptSnapshot& kept) { return kept.place.index == index; })) {
+            return append(dropped_entry(host_.stamp(), {each.application, each.version, {.index = index}},
+                       DropCause::kWithdrawn))
+                       ? Status(Done{})
+                       : Unexpected{try_again("the log has no room")};
+        }
     }
     FULMAR_TRY(snapshot, check_withdrawal(current_inputs(), name, index));
     if (!knows_replicas() && current_inputs().is_disputed(*claims_.find(name))) {

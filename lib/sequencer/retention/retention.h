@@ -19,6 +19,7 @@
 #include "sequencer/order/keeping_entries.h"
 #include "sequencer/retention/doubts.h"
 #include "sequencer/retention/log_pressure.h"
+#include "sequencer/retention/quick_starts.h"
 #include "sequencer/retention/registrar.h"
 #include "sequencer/retention/replica_pace.h"
 #include "sequencer/retention/retention_alarms.h"
@@ -199,6 +200,7 @@ class Retention {
     SnapshotAsks asks_;
     AlarmPrinter printer_;
     Doubts doubts_;
+    QuickStarts quick_starts_;
     std::optional<std::uint64_t> withdrawn_hash_;
     std::int64_t appended_until_ = 0;
     std::int64_t released_ = 0;  ///< the position that this leader has released, applied or not

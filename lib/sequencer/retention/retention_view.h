@@ -80,6 +80,14 @@ struct ApplicationRetention {
     std::vector<KeptSnapshot> snapshots{};  ///< newest first; `place.time_ns` gives their age
 };
 
+/// The newest snapshot in a replica's own folder.
+struct QuickStart {
+    ApplicationId application = 0;
+    std::uint32_t version = 0;
+    std::uint64_t index = 0;
+    std::string replica{};
+};
+
 struct RetentionView {
     bool is_active = false;  ///< false at level 1, where no other field is set
     Place oldest{};          ///< This member has the order after this place. The time is 0 if it is unknown.
@@ -95,6 +103,7 @@ struct RetentionView {
     std::vector<LogHolder> holders{};  ///< the largest claims first, and lost ones last
     std::vector<ApplicationRetention> applications{};
     std::vector<RetentionAlarm> alarms{};
+    std::vector<QuickStart> quick_starts{};  ///< Only the leader knows them.
 
     /// Returns null if no application of this name is registered.
     [[nodiscard]] const ApplicationRetention* find(std::string_view name) const {

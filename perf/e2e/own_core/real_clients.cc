@@ -101,7 +101,8 @@ Status add_real_replica(Run& run, Core& core, Link& link) {
         options.channel = "aeron:udp?endpoint=" + member_host(0) + ":0";  // It runs beside the member.
     }
     FULMAR_TRY(
-        follower, Follower::join(link.client(), {.sequencer = options, .replica = "a", .snapshots = ""}));
+        follower, Follower::join(link.client(),
+                      {.sequencer = options, .replica = "a", .snapshots = "", .checks_snapshots = false}));
     const RealReplica& replica = core.add(std::make_unique<RealReplica>(link, std::move(follower)));
     return core.await("the replica was live", [&replica] { return replica.is_live(); });
 }

@@ -250,7 +250,8 @@ public final class GatewayCases {
     }
 
     static void testAnInterruptEndsAReplica() throws Exception {
-        Cases.Aside<Integer> replica = new Cases.Aside<>(() -> Fulmar.follow("x", 1, Probe::new, "--dir", "absent"));
+        Cases.Aside<Integer> replica = new Cases.Aside<>(
+                () -> Fulmar.follow("x", 1, Probe::new, "--dir", "absent", "--no-check-snapshots"));
         replica.awaitIn("replicaStep").thread.interrupt();
         Cases.equal(replica.result(), 0);
     }

@@ -191,15 +191,17 @@ class Apart(JudgeTest):
             self.find(language, 'answers', 'has computed another message')
             self.find(language, 'drifts', 'by running_hash')
 
-    def test_replicas_without_a_hash_agree_by_their_snapshots(self):
-        self.history(BINDINGS, unhashed=1)
+    def test_only_replicas_that_take_no_snapshots_may_lack_a_hash(self):
+        self.serve(**{'on-divergence': 'continue'})
+        for language in BINDINGS:
+            refused = self.begin(language, name=f'{language}-refused', unhashed=1)
+            self.assertEqual(refused.wait(60), 2)
+            self.sound.remove(refused)
+            self.assertIn('has no state hash', refused.stderr)
+            self.begin(language, '--from-start', unhashed=1).await_line('live at index', 60)
+        self.open(['cpp'])[0].ask('x')
+        self.pass_an_interval()
         self.assertIn(1024, [each['at'] for each in self.log() if each['event'] == 'state'])
-        self.assertEqual({each['name'] for each in self.tally()['unchecked']}, set(BINDINGS))
-        self.assertIn('snapshots are not checked by', self.do('status'))
-        self.do('snapshot', 'tally', BINDINGS[-1], '--timeout', 60)
-        for replica in self.live(BINDINGS, unhashed=1):
-            replica.await_line('began with the snapshot')
-        self.work()
         for language in BINDINGS:
             self.find(language, 'drifts', 'has a different state', unhashed=1)
 

@@ -5,14 +5,18 @@ import shutil
 import signal
 import subprocess
 import sys
+import tarfile
 import time
 import venv
 
 import fulmar
 from harness import FULMAR, await_that, main, run, udp_port
-from python_rig import HERE, MemberTest, python
+from harness.cluster import Cluster
+from harness.network import Loopback
+from python_rig import HERE, ROOT, SEQUENCER, MemberTest, PythonTest, python
 
 PUPPET = [sys.executable, HERE / 'puppet.py']
+STORED_COUNT = 660
 
 
 class Replicas(MemberTest):
@@ -116,8 +120,32 @@ class Replicas(MemberTest):
             with self.gateway() as gateway:
                 self.assertEqual(int(gateway.call(b'add one').data), number)
             self.control('snapshot', self.name)
-            self.assertEqual(checks.read_text(), f'{self.scratch}/environment\n' * number)
+            self.assertEqual(checks.read_text(), f'{self.scratch}/environment\n' * 2 * number)  # The start tries a check.
             self.assertEqual(replica.stop(), 0)
+
+    def test_a_program_that_cannot_run_twice_does_not_start(self):
+        failed = run(python('''
+            import fulmar, socket, sys
+            from puppet import Puppet
+            only_one = socket.socket(socket.AF_UNIX)
+            only_one.bind("\\0" + sys.argv[1])
+            sys.exit(fulmar.follow("once", 1, Puppet, ["--members", sys.argv[1]]))
+            ''', self.members), env={'PYTHONPATH': f'{os.environ["PYTHONPATH"]}:{HERE}'})
+        self.assertEqual(failed.returncode, 1, failed.output())
+        self.assertRegex(failed.stderr, 'cannot be checked: .*in use.*is_snapshot_check')
+
+    def test_an_empty_snapshot_counts(self):
+        self.replica(python('''
+            import fulmar, sys
+            class Echo(fulmar.Application):
+                def on_message(self, message, turn): turn.reply(message.data)
+                def save(self): return []
+                def load(self, record, version): pass
+                def state_hash(self): return 0
+            sys.exit(fulmar.follow(sys.argv[1], 1, Echo, sys.argv[2:]))
+            '''))
+        self.gateway().call(b'hello')
+        self.control('snapshot', self.name)
 
     def test_a_check_by_changed_files_says_so(self):
         script = self.write('edited.py', (HERE / 'puppet.py').read_text())
@@ -156,6 +184,37 @@ class Replicas(MemberTest):
         script = self.write('script.py', 'import fulmar._replica, rules; print(fulmar._replica._build())')
         self.assertEqual(build('limit = 1'), build('limit = 1'))
         self.assertNotEqual(build('limit = 1'), build('limit = 2'))
+
+
+class AddedHash(PythonTest):
+    """The log of tests/golden/release-e29665a5/unhashed.tar.xz is purged. Its snapshot and its hashes are of records."""
+
+    def test_an_application_of_0_5_0_adds_its_state_hash(self):
+        golden = ROOT / 'tests/golden/release-e29665a5'
+        cluster = Cluster(Loopback(), members=1, settings={**SEQUENCER, 'log-term-length': '256k', 'segment-length': '256k'})
+        self.addCleanup(cluster.close)
+        with tarfile.open(golden / 'unhashed.tar.xz') as stored:
+            stored.extractall(cluster.dir)
+        cluster.start_all()
+        place = ['--members', cluster.ingress()]
+        refused = run([sys.executable, golden / 'programs/unhashed.py', *place])
+        self.assertEqual(refused.returncode, 2)
+        self.assertIn('def state_hash(self)', refused.stderr)
+        hashed = python('''
+            import fulmar, unhashed
+            class Count(unhashed.Count):
+                def state_hash(self): return self.count
+            raise SystemExit(fulmar.follow("count", 1, Count))
+            ''', *place)
+        for count, name in enumerate('ab', STORED_COUNT + 1):
+            replica = self.start([*hashed, '--replica', name],
+                                 env={'PYTHONPATH': f'{os.environ["PYTHONPATH"]}:{golden}/programs'})
+            replica.await_line('began with the snapshot', 60)
+            replica.await_line('live at index', 60)
+            with fulmar.Gateway(cluster.ingress(), 'desk') as gateway:
+                self.assertEqual(int(gateway.call(b'one').data), count)
+            self.succeed([FULMAR, 'sequencer', 'snapshot', 'count', name, '--dir', cluster.leader().driver_dir])
+            self.assertEqual((replica.stop(), replica.stderr), (0, ''))
 
 
 if __name__ == '__main__':

@@ -20,6 +20,9 @@ void BugsWorld::suffer_drift() {
         counts_.add(BugCount::kDrifted);
         static_cast<FaultyLife*>(life)->drift();
     }
+    if (aims_at_quick_starts(plan_.seed)) {
+        await_quick_start();
+    }
     for (std::uint64_t left = draws_.below(4); left > 0; --left) {
         await_snapshot(drifter_->process->name());
         run_for(milliseconds(draws_.between(0, 1'500)));

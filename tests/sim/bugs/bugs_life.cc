@@ -1,6 +1,7 @@
 #include "tests/sim/bugs/bugs_life.h"
 
 #include <memory>
+#include <ranges>
 #include <stdexcept>
 #include <utility>
 
@@ -62,6 +63,7 @@ FaultyLife::FaultyLife(Client& client, Home& home, std::uint32_t process, const 
       haste_(world.draws.chance(0.1) ? 1 : 20),
       engine_(home.versions, process, std::bind_front(&FaultyLife::risk, this)),
       core_(client, own_options(), std::make_unique<SnapshotShelf>(home.files)) {
+    known_files_.insert_range(std::views::keys(home.files.stored));
     engine_.set_hash_interval(home.hash_interval);
     core_.remember_in(std::make_unique<Memory>(*this));
     core_.check_snapshots_with(std::make_unique<Checker>(*this));
@@ -129,6 +131,9 @@ int FaultyLife::poll(Instant now) {
         watch_->report(now, core_.client());
     }
     const int work = stopped_by_ ? 0 : poll_core(now);
+    if (home_.files.is_for_quick_starts) {
+        watch_quick_starts();
+    }
     if (core_.services().ahead_of) {
         world_.counts.add(BugCount::kReadAhead);  // The log may yet lose what this state has.
     } else if (std::exchange(judged_link_, link()) != link() &&
@@ -137,6 +142,31 @@ int FaultyLife::poll(Instant now) {
             {home_.options.replica, std::string(HistoryOracle::kRequired), engine_.state().tally});
     }
     return work;
+}
+
+void FaultyLife::toil(Duration time) {
+    // NOLINTNEXTLINE(cppcoreguidelines-pro-type-const-cast): only a simulation adds work from outside
+    const_cast<sequencer::WorkMeter&>(core_.services().work).add(time);
+}
+
+void FaultyLife::watch_quick_starts() {
+    const auto index_in = [](const std::string& text) {
+        return std::stoull(text.substr(text.find_first_of("0123456789")));
+    };
+    for (const std::string& name : std::views::keys(home_.files.stored)) {
+        if (known_files_.insert(name).second) {
+            home_.quick_builds[index_in(name)] = build_;
+        }
+    }
+    const std::string origin(core_.origin(HistoryOracle::kRequired));
+    if (origin.ends_with("in its folder") && !std::exchange(has_begun_, true)) {
+        world_.counts.add(BugCount::kQuickStarted);
+        if (const int taker = home_.quick_builds[index_in(origin)]; taker != build_) {
+            world_.verdict.fail(home_.options.replica + " of build " + std::to_string(build_) +
+                                " has the state that build " + std::to_string(taker) + " has left in " +
+                                origin);
+        }
+    }
 }
 
 std::string FaultyLife::end() const {

@@ -6,6 +6,7 @@
 #include <csetjmp>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 
 #include "base/prng.h"
@@ -27,6 +28,8 @@ class FaultyLife final : public SimProcess::Life {
         std::map<std::uint64_t, sequencer::EventPage> pages{};
         Duration hash_cost{};
         std::optional<std::uint64_t> hash_interval{};
+        std::map<std::uint64_t, int>
+            quick_builds{};  ///< the build that has taken each quick start, by its index
     };
     struct Surroundings {
         Verdict& verdict;
@@ -46,6 +49,8 @@ class FaultyLife final : public SimProcess::Life {
     [[nodiscard]] bool is_live() const { return !stopped_by_ && core_.is_live(); }
     [[nodiscard]] std::uint64_t link() const { return engine_.state().link; }
     void drift() { engine_.drift(); }
+    /// Handlers take no time here, so the world says how long they have worked.
+    void toil(Duration time);
     [[nodiscard]] bool has_drifted() const { return engine_.state().drift != 0; }
     [[nodiscard]] bool has_diverged() const { return only_replica(core_).divergence().has_value(); }
 
@@ -58,6 +63,7 @@ class FaultyLife final : public SimProcess::Life {
     std::optional<Harm> risk(sequencer::Callback callback, std::int64_t event, std::uint32_t version);
     /// A death or a hang jumps back to here, so no handler and no destructor sees it.
     int poll_core(Instant now);
+    void watch_quick_starts();
 
     Home& home_;
     const Surroundings world_;
@@ -71,6 +77,8 @@ class FaultyLife final : public SimProcess::Life {
     std::optional<sequencer::HangWatch> watch_;
     std::optional<Harm> stopped_by_;
     std::uint64_t judged_link_ = 0;
+    bool has_begun_ = false;
+    std::set<std::string> known_files_;
     std::jmp_buf outside_{};
 };
 

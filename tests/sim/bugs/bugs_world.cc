@@ -37,7 +37,7 @@ BugsWorld::BugsWorld(std::uint64_t seed, bool verbose)
         drifter_ = &faulty_.back();
     } else if (aims_at_even_dispute(seed)) {
         add_faulty("b", versions, true);
-    } else if (has_eager || (draws_.chance(0.6) && !aims_at_diverged_throw_)) {
+    } else if (has_eager || aims_at_quick_starts(seed) || (draws_.chance(0.6) && !aims_at_diverged_throw_)) {
         add_faulty("b", versions, draws_.chance(0.8) || has_eager);
     }
     if (has_eager) {
@@ -58,7 +58,8 @@ void BugsWorld::add_faulty(const std::string& name, sequencer::VersionRange vers
     if (aims_at_rare_hashes(plan_.seed)) {
         home.hash_interval = std::uint64_t{1} << 30;
     }
-    home.files.has_folder = draws_.chance(0.5);
+    home.files.is_for_quick_starts = aims_at_quick_starts(plan_.seed);
+    home.files.has_folder = draws_.chance(0.5) || home.files.is_for_quick_starts;
     home.options.sequencer = options_of(name);
     home.options.replica = name;
     home.options.writes = writes;
@@ -88,6 +89,9 @@ void BugsWorld::live() {
         await_purge();
     }
     play_aimed_scene();
+    if (aims_at_quick_starts(plan_.seed) && drifter_ == nullptr) {
+        roll_back();
+    }
     if (drifter_ != nullptr) {
         suffer_drift();
     }
@@ -184,6 +188,36 @@ void BugsWorld::deploy_bad_version() {
     bugs_.add(bug);
     switch_to_other();
     endure();
+}
+
+bool BugsWorld::await_quick_start() {
+    await_answers();
+    const std::uint64_t before = oracle_.index();
+    for (const Faulty& replica : faulty_) {
+        if (SimProcess::Life* life = replica.process->life()) {
+            static_cast<FaultyLife*>(life)->toil(seconds(11));
+        }
+    }
+    const auto has_one = [before](const Faulty& each) {
+        return each.home.quick_builds.lower_bound(before) != each.home.quick_builds.end();
+    };
+    for (const Instant end = time_.now + seconds(2);
+         time_.now < end && std::ranges::none_of(faulty_, has_one);) {
+        step();
+    }
+    return std::ranges::any_of(faulty_, has_one);
+}
+
+/// A build leaves quick-start snapshots, and another takes its place. The later bugs meet such snapshots too.
+void BugsWorld::roll_back() {
+    if (await_quick_start()) {
+        counts_.add(BugCount::kRolledBack);
+        bugs_.correct();
+        restart_replicas();
+        await_quick_start();
+        restart_replicas();
+        await_answers();
+    }
 }
 
 /// The operator switches to version 2, whatever else the status advises.

@@ -6,6 +6,7 @@
 /// What must hold: all of history_oracle.h and bugs_model.h; a replica parks only as a witness; the service
 /// comes back after each bug; in the end the status is clean, and fresh replicas have the model's state.
 /// Only the operator ends a halt, or a dispute between two replicas.
+/// No replica begins with another build's quick-start snapshot.
 /// No hand-over, restart or advised command gives the drifted state to another replica.
 /// threads: one.
 #pragma once
@@ -44,6 +45,9 @@ class BugsWorld final : public TogetherWorld {
     [[nodiscard]] Bug draw_bug();
     void suffer(const Bug& bug);
     void deploy_bad_version();
+    /// Returns when a replica has a new quick-start snapshot, or when the leader seems to ask for none.
+    bool await_quick_start();
+    void roll_back();
     void hand_over_parked();
     /// Lets something befall the cluster when the last bug has struck, and waits for the service.
     void endure();

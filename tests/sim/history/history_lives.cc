@@ -10,12 +10,45 @@
 #include "sequencer/leader/control/operator_wire.h"
 
 namespace fulmar::sim {
+namespace {
+
+/// Loads each snapshot into a fresh Tally, and has the result at once.
+class TallyChecker final : public sequencer::SnapshotChecker {
+  public:
+    std::unique_ptr<Check> begin(Request request) override {
+        Fresh fresh;
+        return std::make_unique<Finished>(load_and_compare(request, request.acts_as, fresh));
+    }
+
+  private:
+    struct Fresh final : Application {
+        void on_message(const Sequenced& /*message*/, Turn& /*turn*/) override {}
+        bool take_snapshot(SnapshotWriter& /*writer*/, std::size_t /*bytes_wanted*/) override { return true; }
+        Status load_snapshot(std::span<const std::byte> record, std::uint32_t /*version*/) override {
+            std::memcpy(&state, record.data(), std::min(sizeof state, record.size()));
+            return Done{};
+        }
+        [[nodiscard]] std::uint64_t state_hash() const override { return state.sum; }
+
+        Tally state;
+    };
+    struct Finished final : Check {
+        explicit Finished(Status checked) : status(std::move(checked)) {}
+        std::optional<Status> result() override { return status; }
+        void wait() override {}
+
+        Status status;
+    };
+};
+
+}  // namespace
 
 TallyLife::TallyLife(Client& client, Home& home, HistoryOracle& oracle, HistoryWorldResult& result)
     : home_(home),
       oracle_(oracle),
       result_(result),
       core_(client, home.options, std::make_unique<SnapshotShelf>(home.files)) {
+    core_.check_snapshots_with(home.checks_snapshots ? std::make_unique<TallyChecker>() : nullptr);
     core_.add(home.application, home.build.newest, *this);
     only_replica(core_).states().compare_by_time([this, &client] { return client.now() + hashed_for_; });
 }

@@ -44,6 +44,7 @@ class TallyLife final : public SimProcess::Life, private Application {
         Duration hash_cost{};   ///< of state_hash, by the clock with which the replica measures it
         bool drifts = false;    ///< Its state is wrong at a hand-over's place, before any answer shows that.
         Duration start_pace{};  ///< It takes so long for each turn until it is live.
+        bool checks_snapshots = false;
     };
 
     TallyLife(Client& client, Home& home, HistoryOracle& oracle, HistoryWorldResult& result);

@@ -151,6 +151,7 @@ HistoryWorld::Replica& HistoryWorld::add_replica(TallyLife::Home home) {
     home.options.snapshot_interval = milliseconds(draws_.between(100, 1'000));
     home.has_running_hash = plan_.seed % 2 == 0;
     home.hash_cost = shape_.hash_cost;
+    home.checks_snapshots = shape_.checks_snapshots;
     Replica& replica = replicas_.emplace_back(Replica{std::move(home)});
     replica.process = &add(name, *nodes_.back(), [this, &replica](Client& client) {
         return std::make_unique<TallyLife>(client, replica.home, oracle_, result_);

@@ -30,6 +30,7 @@ class HistoryWorld {
         Duration timeout = seconds(12);  ///< of await()
         Duration hash_cost{};            ///< of the replicas' state_hash
         SealedCounts* sealed = nullptr;  ///< null: packets are plain
+        bool checks_snapshots = false;
     };
 
     HistoryWorld(std::uint64_t seed, bool verbose, const Shape& shape);

@@ -19,7 +19,8 @@ TogetherWorld::TogetherWorld(std::uint64_t seed, bool verbose, SealedCounts* sea
               .connect_timeout = SequencerOptions{}.connect_timeout,
               .thinning = 3,
               .hash_cost = aims_at_slow_hashes(seed) ? kSlowHash : Duration{},
-              .sealed = sealed}) {
+              .sealed = sealed,
+              .checks_snapshots = true}) {
     for (Replica& replica : replicas_) {
         replica.home.build = {1, hands_over_ ? 1U : 2U};
     }

@@ -154,6 +154,15 @@ class Replicas(SystemTest):
         self.assertIn('before the application was retired', replica.stderr)
         self.assertEqual(self.send(), 1)
 
+    def test_a_follower_in_a_loop_of_its_own_checks_its_snapshots(self):
+        self.member()
+        self.replica()
+        self.live('observe', '--names', 'one,forgetful')
+        self.send(5)
+        self.command('sequencer', 'snapshot', 'one')
+        failed = run([FULMAR, 'sequencer', 'snapshot', 'forgetful', '--dir', self.leader.driver_dir])
+        self.assertIn('forgets a part of the state', failed.stderr)
+
     def test_a_follower_with_several_applications_moves_on_with_an_upgrade(self):
         self.member(level=1)
         replica = self.replica()

@@ -172,8 +172,11 @@ class HandEdits(Described):
         self.change('site remove', 'teller')
         self.assertEqual(self.on_all_hosts('admins'), [['admin', 'ann']] * 3)
 
-    def test_a_new_site_has_quick_starts_unless_it_says_otherwise(self):
-        self.assertEqual(self.settings(0)['sequencer']['recovery-time'], '10s')
+    def test_a_new_site_leaves_the_recovery_time_to_the_members_unless_it_says_otherwise(self):
+        described = self.site / 'site.toml'
+        described.write_text('quick-starts = true\n' + described.read_text())  # The sites of 0.5.0 have this key.
+        self.render()
+        self.assertNotIn('recovery-time', self.settings(0)['sequencer'])
         add_settings(self.site, 'sequencer.recovery-time = "1s"\n')
         self.render()
         self.assertEqual(self.settings(0)['sequencer']['recovery-time'], '1s')

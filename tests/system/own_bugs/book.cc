@@ -6,7 +6,8 @@
 //   APP      its name (default: book)
 //   VERSION  its version (default: 1). With OLDEST it acts as each version from there on.
 //   RUNNING  If it is set, it has a running hash, and compares its state every 1,024 indexes.
-//   BUG      HOW or HOW-WHERE, such as "aborts" or "throws-timer"
+//   PLAIN    If it is set, it runs with follow(). With "threaded" each load needs a thread that main()
+//   starts. BUG      HOW or HOW-WHERE, such as "aborts" or "throws-timer"
 //     HOW    throws, aborts, segfaults, hangs, or exhausts (its memory). It spoils the position first.
 //     WHERE  nothing: at "odd"; always: at each request; timer; source: when a gateway named "odd" opens;
 //            skipped; load; take; older; new; v1, v2: at "odd" while it acts as that version;
@@ -26,6 +27,7 @@
 // `book gateway FLAGS` sends each line of its input, and ends with it. It prints "open", and then a line
 // "KIND SEQUENCE INDEX TEXT" whenever one of its requests is "sequenced", "answered" or "refused".
 #include <array>
+#include <atomic>
 #include <charconv>
 #include <chrono>
 #include <csignal>
@@ -82,6 +84,9 @@ void exhaust_memory() {
     hoard.reserve(2 * kLimit);
     throw std::bad_alloc();  // Some kernels ignore the limit.
 }
+
+/// The thread of PLAIN=threaded clears it.
+std::atomic<bool> needs_thread = false;
 
 class Book final : public Application {
   public:
@@ -141,6 +146,9 @@ class Book final : public Application {
     }
     Status load_snapshot(std::span<const std::byte> record, std::uint32_t version) override {
         fail_at("-load");
+        needs_thread = variable("PLAIN") == "threaded";
+        needs_thread.notify_all();
+        needs_thread.wait(true);
         if (!variable("FULMAR_SNAPSHOT_CHECK").empty()) {
             fail_at("-check");
         }
@@ -311,6 +319,19 @@ extern "C" int book_main(int argc, char** argv) {
     (void)::setrlimit(RLIMIT_CORE, &no_core);
     if (argc > 1 && std::string_view(argv[1]) == "gateway") {
         return run_gateway(argc - 1, argv + 1);
+    }
+    if (!variable("PLAIN").empty()) {
+        std::thread([] {
+            for (;;) {
+                needs_thread.wait(false);
+                needs_thread = false;
+                needs_thread.notify_all();
+            }
+        }).detach();
+        (void)std::fprintf(std::fopen(variable("RUNS", "/dev/null").c_str(), "a"), "main\n");
+        (void)std::fflush(nullptr);
+        Book book;
+        return follow("book", 1, book, argc, argv);
     }
     return follow_checked<Book>(
         variable("APP", "book"), leading_number<std::uint32_t>(variable("VERSION", "1")), argc, argv);

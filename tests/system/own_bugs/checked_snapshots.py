@@ -55,6 +55,56 @@ class CheckedSnapshots(BookTest):
         self.live('third').await_line('began with the snapshot')
         self.assertEqual(self.desk.ask(0), 'position -40')
 
+    def test_follow_checks_without_running_main_again(self):
+        runs = pathlib.Path(self.scratch, 'runs')
+        old = self.short(bug='forgets', env={'PLAIN': '1', 'RUNS': str(runs)})
+        self.refused(FORGETS, 'snapshot', 'book')
+        old.stop()
+        self.live('new', env={'PLAIN': '1', 'RUNS': str(runs)})
+        self.do('snapshot', 'book', 'new', '--timeout', 60)
+        self.assertEqual(runs.read_text(), 'main\n' * 2)
+
+    def test_a_check_that_cannot_work_fails_the_start(self):
+        self.members()
+        for words, build in (('hung for 1', {'env': {'PLAIN': 'threaded'}}),
+                             ('signal 6', {'env': {'PLAIN': '1'}, 'bug': 'aborts-load'})):
+            replica = self.begin('a', '--check-timeout', 1 if 'hung' in words else 60, **build)
+            self.assertEqual((replica.wait(), replica.stdout), (1, ''))
+            self.assertRegex(replica.stderr, f'cannot be checked: .*{words}.*follow_checked')
+        self.live('a', '--check-snapshots', env={'PLAIN': 'threaded'})
+        self.do('snapshot', 'book', '--timeout', 60)
+
+    def test_a_quick_start_is_listed_can_be_dropped_and_serves_only_its_build(self):
+        def standby(build):
+            return self.live('b', '--standby', '--build', build, bug='slow',
+                             env={'STATE_DIRECTORY': f'{self.scratch}/fulmar-replica-b'})
+
+        def listed():
+            return json.loads(self.do('status', '--json'))['retention']['applications'][0]['quick_starts']
+
+        def stop_with_quick_start(replica):
+            self.desk.ask(1, 1)
+            await_that(listed, 'a quick start in the status', 30, replica)
+            replica.stop()
+            return listed()[0]['index']
+
+        self.members(sequencer={'recovery-time': '100ms'})
+        self.live('a')
+        self.desk = self.gateway()
+        stop_with_quick_start(standby('faulty'))
+        replica = standby('faulty')
+        replica.await_line('in its folder')
+        index = stop_with_quick_start(replica)
+        self.assertIn("only in the folder of replica 'b'", self.do('status'))
+        self.do('snapshot', 'book', '--drop', index)
+        await_that(lambda: not listed(), 'no quick start in the status')
+        replica = standby('faulty')
+        self.await_error(replica, 'has withdrawn a snapshot')
+        stop_with_quick_start(replica)
+        replica = standby('sound')
+        self.await_error(replica, 'another build has taken it')
+        self.assertNotIn('began with', replica.stdout)
+
     def test_a_snapshot_that_throws_has_a_remedy(self):
         self.short(bug='throws-take')
         self.refused('take_snapshot threw: bad request; start a corrected build', 'snapshot', 'book')

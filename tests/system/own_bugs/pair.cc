@@ -63,6 +63,7 @@ extern "C" int pair_main(int argc, char** argv) {
     std::string dir;
     FollowerOptions options;
     options.waits_for_cluster = true;
+    options.checks_snapshots = false;  // The trial of a check would meet the aborts first.
     options.sequencer.on_error = [](const Error& error) { (void)failed(error); };
     CommandLine command("Runs two applications.");
     command.add("--dir", dir, "The driver's directory");

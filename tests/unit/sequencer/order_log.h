@@ -76,6 +76,15 @@ class OrderLog {
                 .template set<"version">(1);
         });
     }
+    /// The form that says that the hash is not one of records.
+    Bytes named_hash(SourceId source, std::uint64_t at, std::uint64_t hash) {
+        return event<RunningStateHash>([&](auto& to) {
+            to.template set<"source">(source)
+                .template set<"atIndex">(at)
+                .template set<"hash">(hash)
+                .template set<"version">(1);
+        });
+    }
     Bytes running_hash(SourceId source, std::uint64_t at, std::uint64_t hash) {
         return event<RunningStateHash>([&](auto& to) {
             to.template set<"source">(source)

@@ -125,6 +125,87 @@ constexpr std::uint64_t hash_of(const Fields&... entry) {
     return hash.value();
 }
 
+/// An application of the C library, with or without a state_hash.
+struct Bound final : Application, RecordsHash {
+    explicit Bound(bool has_own) : is_hashed(has_own) {}
+
+    void on_message(const Sequenced&, Turn&) override {}
+    bool take_snapshot(SnapshotWriter& writer, std::size_t) override {
+        if (saved != 0) {
+            writer.write(bytes_of(saved));
+        }
+        return true;
+    }
+    Status load_snapshot(std::span<const std::byte> record, std::uint32_t) override {
+        saved = base::load_le<std::uint64_t>(record.data(), 0);
+        return Done{};
+    }
+    std::uint64_t state_hash() const override { return is_hashed ? saved + forgotten : hash_of_records(); }
+    bool has_own_hash() const override { return is_hashed; }
+    std::uint64_t hash_of_records() const override { return ~saved; }
+
+    Bytes take(const HostSnapshot::Origin& origin = {}) {
+        Bytes file;
+        HostSnapshot snapshot(host, replica, origin);
+        const auto is_done = snapshot.step(file);
+        return is_done && *is_done ? file : Bytes();
+    }
+    bool loads(const Bytes& file) { return HostLoad(host, replica).take(file).has_value(); }
+    /// Goes on to the next comparison, and then reads another replica's hash for it.
+    void compare(const std::function<std::uint64_t()>& hash, bool is_named) {
+        do {
+            apply(log.index == 0 ? log.open("app", SourceKind::kGroup) : log.tick());
+        } while (log.index % 8 != 0);
+        apply(is_named ? log.named_hash(1, log.index, hash()) : log.state_hash(1, log.index, hash()));
+    }
+    void apply(const Bytes& entry) { REQUIRE(host.apply(entry, host.position() + 1)); }
+
+    const bool is_hashed;
+    std::uint64_t saved = 0;
+    std::uint64_t forgotten = 0;
+    OrderLog log;
+    ApplicationHost host{{.compare_interval = 8}};
+    Replica& replica = host.add("app", 1, *this);
+};
+
+TEST_CASE("kinds of hash: builds with and without a state_hash load each other's snapshots") {
+    Bound old(false);
+    old.saved = 5;
+    Bound hashed(true);
+    REQUIRE(hashed.loads(old.take()));
+    Bound next(true);
+    REQUIRE(next.loads(hashed.take()));
+    CHECK(Bound(false).loads(next.take()));
+    next.forgotten = 1;
+    CHECK_FALSE(Bound(true).loads(next.take()));
+}
+
+TEST_CASE("kinds of hash: a logged hash is compared only if it is known to be of the replica's kind") {
+    Bound hashed(true);
+    Bound old(false);
+    const auto own = [&] { return hashed.replica.states().state_hash(); };
+    const auto of_records = [&] { return old.replica.states().state_hash(); };
+    hashed.compare(of_records, false);
+    old.compare(own, true);
+    CHECK((hashed.replica.may_write() && old.replica.may_write()));
+    SUBCASE("it names its kind") {
+        hashed.compare(of_records, true);
+    }
+    SUBCASE("an earlier one was equal") {
+        hashed.compare(own, false);
+        CHECK(hashed.replica.agreement().equal_at() == 16);
+        hashed.compare(of_records, false);
+    }
+    CHECK(hashed.replica.divergence());
+}
+
+TEST_CASE("kinds of hash: an empty snapshot is left to its check") {
+    Bound empty(true);
+    empty.replica.states().note_empty_state();
+    CHECK(empty.take({.may_be_stub = true}).empty());
+    CHECK_FALSE(empty.take({.may_be_stub = true, .is_checked = true}).empty());
+}
+
 TEST_CASE("running hash: its values never change") {
     // Python has computed these from the header's description.
     static_assert(hash_of(0) == 0xa6d54904c6c5b2b6);

@@ -72,7 +72,7 @@ TEST_CASE_FIXTURE(Deployed, "quick start: a snapshot is taken only when asked fo
     CHECK(shared.store->names().empty());
     CHECK(restart() == RestartReport{seconds(12), {}, QuickSnapshots::kAble});
     ask();
-    CHECK(shared.store->names() == std::vector{snapshot_name(2, "")});
+    CHECK(shared.store->names() == std::vector{snapshot_name(2, suffix_for(shared.options.build))});
     CHECK_FALSE(taker.is_uploading());
     CHECK_FALSE(told().is_taking);
     CHECK(restart() == RestartReport{{}, {}, QuickSnapshots::kResting});
@@ -104,6 +104,36 @@ TEST_CASE_FIXTURE(Deployed, "quick start: a replica takes none without a folder,
     }
     snapshots.on_answer({.asks_quick_snapshot = true});
     CHECK(snapshots.due() == ReplicaSnapshots::Due::kNone);
+}
+
+TEST_CASE_FIXTURE(Deployed, "quick start: a withdrawal deletes these snapshots") {
+    ask();
+    CHECK(told().quick_start == 2);
+    snapshots.doubt();
+    CHECK(shared.store->names().empty());
+    CHECK(told().quick_start == 0);
+}
+
+TEST_CASE("quick start: only its build begins with it, and only while the replicas have not differed") {
+    const SnapshotCandidate file{
+        {.application = 1, .version = 1, .place = {640, 10}}, snapshot_name(10, suffix_for("a"))};
+    Registration registration{.application = 1};
+    CHECK(why_no_quick_start(file, registration, "a").empty());
+    CHECK_FALSE(why_no_quick_start(file, registration, "b").empty());
+    CHECK_FALSE(why_no_quick_start({file.snapshot, snapshot_name(10, "")}, registration, "a").empty());
+    SUBCASE("a dispute") {
+        registration.is_disputed = true;
+    }
+    SUBCASE("a doubt of an earlier snapshot") {
+        registration.doubts = {{.index = 9, .state_hash = 7}};
+    }
+    SUBCASE("a later acceptance") {
+        registration.rules.apply({ChangeKind::kAccepted, 1, 1, 12, 768, 768});
+    }
+    SUBCASE("a withdrawal") {
+        registration.withdrawn_at = 10;
+    }
+    CHECK_FALSE(why_no_quick_start(file, registration, "a").empty());
 }
 
 TEST_CASE("quick start: a replica that diverges deletes these snapshots") {

@@ -264,8 +264,8 @@ typedef struct fulmar_application {
     fulmar_status (*take_snapshot)(void* self, fulmar_writer* writer, size_t bytes_wanted, int* is_complete);
     /* Receives a snapshot's records, one in each call. `version` is that of their writer. */
     fulmar_status (*load_snapshot)(void* self, const uint8_t* record, size_t length, uint32_t version);
-    /* If this is NULL, the library hashes the records of a snapshot. That costs as much as a snapshot, and
-     * cannot detect a field that the snapshot omits, so such snapshots are not checked. */
+    /* Gives a hash of the whole state, computed afresh. It checks each snapshot, and replicas compare it. It
+     * may be NULL only in a replica that takes no snapshots. The records of take_snapshot are hashed then. */
     fulmar_status (*state_hash)(void* self, uint64_t* hash);
     /* Frees the instance. */
     void (*destroy)(void* self);

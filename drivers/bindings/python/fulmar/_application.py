@@ -56,8 +56,7 @@ class Application(abc.ABC):
     def state_hash(self) -> int:
         """Returns a hash of the whole state, computed afresh. Use RunningHash, and never hash().
 
-        Replicas compare it, and it checks each snapshot. Without it, the library hashes the records of save(). That cannot
-        find a field that save() forgets, so such snapshots are not checked.
+        Replicas compare it, and it checks each snapshot. A replica that takes snapshots does not start without it.
         """
         raise NotImplementedError
 

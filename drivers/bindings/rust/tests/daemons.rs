@@ -140,7 +140,8 @@ struct Running {
 impl Running {
     fn start(name: &str, planted: &'static str) -> Self {
         let (sender, reports) = channel();
-        let flags = ["--members", &var("MEMBERS").unwrap(), "--build", &format!("with-{planted}")];
+        let build = format!("with-{planted}");
+        let flags = ["--members", &var("MEMBERS").unwrap(), "--build", &build, "--no-check-snapshots"];
         let mut replica = Replica::open(name, 1, move || Echo { planted, reports: sender.clone() }, flags).unwrap();
         let stopper = replica.stopper();
         let thread = thread::spawn(move || loop {

@@ -31,6 +31,14 @@ void Follower::Core::add(std::string_view group, std::uint32_t version, Applicat
     hosted_.emplace_back(shared_, group, version, application);
 }
 
+void Follower::Core::prepare_checks(std::string_view group, std::uint32_t version, Application& fresh) {
+    if (shared_.checker && shared_.options.checks_snapshots && !shared_.error) {
+        if (const Status prepared = shared_.checker->prepare(std::string(group), version, fresh); !prepared) {
+            shared_.end({EndReason::kInvalidOptions, prepared.error()});
+        }
+    }
+}
+
 const Follower::Core::Hosted* Follower::Core::find(std::string_view group) const {
     const auto found =
         std::ranges::find_if(hosted_, [&](const Hosted& each) { return each.replica().group() == group; });
@@ -563,6 +571,7 @@ Follower::~Follower() {
 }
 
 void Follower::add(std::string_view group, std::uint32_t version, Application& application) {
+    core_->prepare_checks(group, version, application);
     core_->add(group, version, application);
 }
 int Follower::poll(Instant now) {

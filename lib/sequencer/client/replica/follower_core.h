@@ -30,6 +30,8 @@ class Follower::Core {
     void check_snapshots_with(std::unique_ptr<sequencer::SnapshotChecker> checker) {
         shared_.checker = std::move(checker);
     }
+    /// Does what FollowerOptions::checks_snapshots asks for. Call this before add().
+    void prepare_checks(std::string_view group, std::uint32_t version, Application& fresh);
     /// Makes a standby write once the member whose driver it uses has a vote. Call this before the first
     /// poll.
     void stand_by_until_vote() { awaits_vote_ = true; }

@@ -254,12 +254,7 @@ void HostedReplica::report_stop() {
         // The failure of a single application is reported by error().
         return shared_.host.replicas().size() > 1 ? shared_.report(ending()) : void();
     }
-    // A restart is the remedy, so it must not begin with this state.
-    if (shared_.has_any_folder() && !shared_.has_folder()) {
-        shared_.store->wait();
-        std::ranges::for_each(
-            shared_.store->names(), [this](const auto& name) { shared_.store->set_aside(name); });
-    }
+    snapshots_.delete_quick_starts();  // A restart is the remedy, so it must not begin with this state.
     std::string text = replica_.divergence()->summary();
     if (shared_.has_folder()) {
         const auto path = shared_.store->keep(
@@ -462,7 +457,8 @@ void HostedReplica::on_answer(HeartbeatAnswer answer) {
     }
     review_obstacle(answer);
     known = {answer.application, answer.first, std::move(answer.snapshots), answer.withdrawn_at,
-        answer.active, std::move(answer.rules), answer.log_begin, std::move(answer.doubts)};
+        answer.active, std::move(answer.rules), answer.log_begin, std::move(answer.doubts),
+        answer.is_forbidden};
     replica_.rules().set_application(known.application);
     switches_.check_rules(has_feed(), begun_.unseen);
     switches_.on_result(answer.majority, answer.tied_in);

@@ -25,6 +25,7 @@ struct Registration {
     Rules rules{};
     std::int64_t log_begin = 0;
     std::vector<Doubt> doubts{};
+    bool is_disputed = false;  ///< The application's replicas differ.
 
     [[nodiscard]] bool lists(const KeptSnapshot& snapshot) const {
         return std::ranges::count(kept, snapshot) > 0;

@@ -22,6 +22,15 @@ void ReplicaSnapshots::on_answer(const HeartbeatAnswer& answer) {
     }
 }
 
+void ReplicaSnapshots::delete_quick_starts() {
+    if (shared_.has_any_folder() && !shared_.has_folder()) {
+        shared_.store->wait();
+        std::ranges::for_each(
+            shared_.store->names(), [this](const auto& name) { shared_.store->set_aside(name); });
+        stored_.index = 0;
+    }
+}
+
 void ReplicaSnapshots::describe(ReplicaHeartbeat& to) const {
     to.needs_from = upload_ ? upload_->snapshot().place.position : to.needs_from;
     to.is_taking = asks_.open != 0;
@@ -29,6 +38,8 @@ void ReplicaSnapshots::describe(ReplicaHeartbeat& to) const {
     to.failure = asks_.failure;
     to.is_stub = asks_.is_stub;
     to.restart = {shared_.work.after(newest_start()), pause_, quick_state()};
+    to.quick_start = shared_.uses_members(registration_) ? stored_.index : 0;
+    to.names_its_hash = replica_.states().names_its_hash();
     to.build.checks_snapshots = shared_.checker != nullptr;
     to.build.doubts = registration_.doubts;
     std::ranges::copy_if(unagreed_, std::back_inserter(to.build.unagreed),
@@ -38,7 +49,7 @@ void ReplicaSnapshots::describe(ReplicaHeartbeat& to) const {
 QuickSnapshots ReplicaSnapshots::quick_state() const {
     return is_pausing_                                                         ? QuickSnapshots::kTaking
            : !shared_.has_any_folder() || !shared_.uses_members(registration_) ? QuickSnapshots::kNoFolder
-           : is_doubted_                                                       ? QuickSnapshots::kDoubted
+           : is_suspect()                                                      ? QuickSnapshots::kDoubted
            : shared_.client.now() < rests_until_                               ? QuickSnapshots::kResting
                                                                                : QuickSnapshots::kAble;
 }

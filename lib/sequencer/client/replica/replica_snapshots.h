@@ -30,7 +30,15 @@ class ReplicaSnapshots {
     void set_writer(ReplicaWriter* writer);
     void on_answer(const HeartbeatAnswer& answer);
     /// An operator has withdrawn a snapshot since this replica began, so its state may be wrong.
-    void doubt() { is_doubted_ = true; }
+    void doubt() {
+        is_doubted_ = true;
+        delete_quick_starts();
+    }
+    void delete_quick_starts();
+    /// Whether something has shown that this replica's state may be wrong.
+    [[nodiscard]] bool is_suspect() const {
+        return is_doubted_ || !replica_.may_write() || replica_.agreement().is_overruled();
+    }
     void request_for_folder() { is_store_due_ = true; }
     void forget_ask() { asks_.open = 0; }
     void describe(ReplicaHeartbeat& to) const;

@@ -164,6 +164,14 @@ void ReplicaStart::choose(const std::optional<KeptSnapshot>& arriving) {
     if (awaited_ = why_inactive(); is_waiting()) {
         return;
     }
+    // A quick-start snapshot that is not even tried must go too. Its build may come back, or the doubt may
+    // end.
+    for (const SnapshotCandidate& file : files_) {
+        const bool is_judged = parts_.store->is_for_quick_starts() && !std::ranges::contains(rejected_, file);
+        if (const std::string why = is_judged ? why_unusable(file) : ""; !why.empty()) {
+            reject(file, why);
+        }
+    }
     std::vector<SnapshotCandidate> candidates = files_;
     if (uses_members()) {
         for (const KeptSnapshot& kept : parts_.registration.kept) {
@@ -198,8 +206,7 @@ void ReplicaStart::choose(const std::optional<KeptSnapshot>& arriving) {
     }
     sort_candidates(candidates, version_at(INT64_MAX));
     candidate_ = std::move(candidates.front());
-    if (const std::string why = candidate_.file.empty() ? "" : why_outdated(candidate_, parts_.registration);
-        !why.empty()) {
+    if (const std::string why = candidate_.file.empty() ? "" : why_unusable(candidate_); !why.empty()) {
         return reject(candidate_, why);
     }
     const KeptSnapshot& snapshot = candidate_.snapshot;
@@ -210,6 +217,12 @@ void ReplicaStart::choose(const std::optional<KeptSnapshot>& arriving) {
         .unlisted = is_early ? arriving : std::nullopt};
     history_.emplace(parts_.visitor, begun_.trace);
     stage_ = Stage::kHistory;
+}
+
+std::string ReplicaStart::why_unusable(const SnapshotCandidate& file) const {
+    return parts_.store->is_for_quick_starts()
+               ? why_no_quick_start(file, parts_.registration, parts_.options.build)
+               : why_outdated(file, parts_.registration);
 }
 
 void ReplicaStart::on_history() {

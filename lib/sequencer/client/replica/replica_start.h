@@ -129,6 +129,7 @@ class ReplicaStart {
     [[nodiscard]] bool renew_rules();
     /// Whether the chosen snapshot was still being uploaded, and the log can no longer list it.
     [[nodiscard]] bool is_overtaken() const;
+    [[nodiscard]] std::string why_unusable(const SnapshotCandidate& file) const;
     void begin_load();
     void on_history();
     int fetch(Instant now);

@@ -144,7 +144,9 @@ void ReplicaWriter::report_state(Instant now, std::uint64_t applied) {
             hash.template set<"version">(state.version).template data<"replica">(name_);
         };
         const bool was_sent = state.is_running ? writer_.send_control<RunningStateHash>(running)
-                                               : writer_.send_control<StateHash>(full);
+                              : replica_.states().names_its_hash()
+                                  ? writer_.send_control<RunningStateHash>(full)
+                                  : writer_.send_control<StateHash>(full);
         reported_hash_index_ = was_sent ? state.index : reported_hash_index_;
     }
     if (replica_.divergence() && replica_.divergence()->index <= applied) [[unlikely]] {

@@ -13,7 +13,7 @@ namespace fulmar::sequencer {
 class SnapshotChecker {
   public:
     struct Request {
-        std::shared_ptr<const SnapshotFile> file;  ///< a complete file from SnapshotStore::create()
+        std::shared_ptr<const SnapshotFile> file{};  ///< a complete file from SnapshotStore::create()
         std::string group;
         std::uint32_t acts_as = 0;  ///< the version that has written the file
         bool is_urgent = false;     ///< Gateways wait for the result.
@@ -31,6 +31,11 @@ class SnapshotChecker {
     };
 
     virtual ~SnapshotChecker() = default;
+    /// Follower::add() calls this before the application has received anything. An error ends the follower.
+    [[nodiscard]] virtual Status prepare(
+        const std::string& /*group*/, std::uint32_t /*version*/, Application& /*fresh*/) {
+        return Done{};
+    }
     /// Starts a check, and does not block. A check that cannot start has a failure as its result.
     [[nodiscard]] virtual std::unique_ptr<Check> begin(Request request) = 0;
 };

@@ -25,6 +25,14 @@ struct SnapshotCandidate {
 /// file may be used.
 [[nodiscard]] std::string why_outdated(const SnapshotCandidate& file, const Registration& registration);
 
+/// The same for a quick-start snapshot, which has more conditions. `build` is FollowerOptions::build.
+[[nodiscard]] std::string why_no_quick_start(
+    const SnapshotCandidate& file, const Registration& registration, std::string_view build);
+
+/// Returns the end of a file's name that tells applications apart in a folder, or builds in one for quick
+/// starts. Their names may not fit into a file's name.
+[[nodiscard]] std::string suffix_for(std::string_view owner);
+
 /// Sorts the best candidate to the front. Snapshots of the replica's own version come first, then those of
 /// older versions, then those of newer ones. Within each of these the newest comes first, and a file before
 /// the members' copy. A file that is older than all of the members' snapshots comes last, because the log

@@ -1,23 +1,10 @@
 #include "sequencer/client/replica/snapshot_taker.h"
 
-#include <array>
-#include <charconv>
-
-#include "base/digest.h"
 #include "base/plant.h"
 #include "sequencer/application/comparison.h"
+#include "sequencer/client/replica/snapshot_choice.h"
 
 namespace fulmar::sequencer {
-namespace {
-
-/// Tells the applications of one follower apart in its folder. Their names may not fit into a file's name.
-std::string suffix_for(std::string_view group) {
-    std::array<char, 16> digits{};
-    const std::uint64_t hash = base::digest(std::as_bytes(std::span(group)));
-    return "-" + std::string(digits.data(), std::to_chars(digits.begin(), digits.end(), hash, 16).ptr);
-}
-
-}  // namespace
 
 void SnapshotTaker::schedule(Instant now) {
     // The jitter keeps replicas that start together from pausing for their snapshots together.
@@ -116,7 +103,8 @@ HostSnapshot SnapshotTaker::snapshot_of(const Subject& subject, const Trace& tra
         .history_high = trace.history.high,
         .history_low = trace.history.low,
         .term = trace.term,
-        .may_be_stub = !shared_.has_folder()};
+        .may_be_stub = !shared_.has_folder(),
+        .is_checked = shared_.checker != nullptr};
     return {shared_.host, subject.replica, origin};
 }
 
@@ -210,7 +198,8 @@ void SnapshotTaker::on_passed(const Checking& checked) {
         subject.replica.agreement().comparison()->on_snapshot(checked.place.index, "");
     } else if (checked.purpose == Purpose::kHandOver) {
         subject.switches.hold_upload(false);
-    } else if (shared_.has_folder() || checked.purpose == Purpose::kQuickStart) {
+    } else if (shared_.has_folder() ||
+               (checked.purpose == Purpose::kQuickStart && !subject.snapshots.is_suspect())) {
         store(checked.of, checked.file, checked.place);
     }
 }
@@ -282,8 +271,10 @@ void SnapshotTaker::store_fetched(const Replica& of, std::shared_ptr<SnapshotFil
 void SnapshotTaker::store(Subjects of, std::shared_ptr<SnapshotFile> file, const Place& place) {
     FULMAR_ASSERT(!storing_, "one snapshot is stored at a time");
     const bool is_of_all = of.size() == subjects_.size();
-    shared_.store->store(
-        std::move(file), place.index, is_of_all ? "" : suffix_for(of.front().replica.group()));
+    const std::string suffix = !shared_.has_folder() ? suffix_for(shared_.options.build)
+                               : is_of_all           ? ""
+                                                     : suffix_for(of.front().replica.group());
+    shared_.store->store(std::move(file), place.index, suffix);
     storing_ = Storing{of, place};
 }
 

@@ -158,6 +158,15 @@ struct RetentionAnswer
               sbe::Data<"detail", 22, sbe::VarAscii>>,
           KeptApplicationGroup, sbe::Since<6>> {};
 
+/// Follows the last RetentionAnswer in its message, with as many QuickStart (retention/retention_view.h) as
+/// fit. It is left out if there are none.
+struct QuickStartsAnswer
+    : sbe::Message<cluster::OperatorSchema, "QuickStartsAnswer", 55,
+          sbe::Group<"snapshots", 1, sbe::Field<"index", 2, std::uint64_t>,
+              sbe::Field<"application", 3, std::uint32_t>, sbe::Field<"version", 4, std::uint32_t>,
+              sbe::Data<"replica", 5, sbe::VarAscii>>,
+          sbe::Since<12>> {};
+
 /// Lists the replicas that do not test their snapshots by loading them, as many as fit into one answer.
 struct UncheckedAnswer
     : sbe::Message<cluster::OperatorSchema, "UncheckedAnswer", 38,

@@ -154,6 +154,16 @@ Result<ChangeKind> choose_way(
         return not_yet("no replica of " + name +
                        " can send the snapshot for a hand-over: start one without --from-start");
     }
+    // The vote would compare two kinds of hashes. Each replica that has a state_hash checks by default.
+    const auto hashes_records = std::ranges::find_if(facts.running, [from](const ReplicaHeartbeat* each) {
+        return each->version == from && !each->names_its_hash && !each->build.checks_snapshots;
+    });
+    if (hashes_records != facts.running.end() &&
+        std::ranges::any_of(facts.running, &ReplicaHeartbeat::names_its_hash)) {
+        return not_yet(
+            "replica " + quote((*hashes_records)->replica) +
+            " may lack the state hash that others have, so their states cannot be compared: give it their build, or stop it");
+    }
     return ChangeKind::kBegun;
 }
 

@@ -92,6 +92,25 @@ void add_applications(sbe::Encoder<RetentionAnswer>& answer, const RetentionView
     }
 }
 
+/// Returns the length of what it has written.
+std::size_t append_quick_starts(const RetentionView& view, std::span<std::byte> buffer) {
+    if (view.quick_starts.empty() || buffer.size() < sbe::encoded_length<QuickStartsAnswer>) {
+        return 0;
+    }
+    sbe::Encoder<QuickStartsAnswer> answer(buffer);
+    Page page(0, buffer.size() - sbe::encoded_length<QuickStartsAnswer>);
+    auto snapshots = answer.group<"snapshots">();
+    for (const QuickStart& each : view.quick_starts) {
+        if (page.takes(sbe::element_length<QuickStartsAnswer, "snapshots"> + each.replica.size())) {
+            auto entry = snapshots.add();
+            entry.set<"index">(each.index).set<"application">(each.application).set<"version">(each.version);
+            entry.data<"replica">(each.replica);
+        }
+    }
+    const auto bytes = answer.finish();
+    return bytes ? bytes->size() : 0;
+}
+
 }  // namespace
 
 Result<std::span<const std::byte>> encode_retention(
@@ -117,7 +136,8 @@ Result<std::span<const std::byte>> encode_retention(
         return fail(
             ErrorCode::kGeneric, "the retention's status is too long for one answer: use shorter names");
     }
-    return std::span<const std::byte>(*bytes);
+    const std::size_t more = page.next() == 0 ? append_quick_starts(view, buffer.subspan(bytes->size())) : 0;
+    return std::span<const std::byte>(buffer.first(bytes->size() + more));
 }
 
 }  // namespace fulmar::sequencer

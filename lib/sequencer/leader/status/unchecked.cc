@@ -62,10 +62,9 @@ std::string why_unchecked(const SwitchFacts& facts, std::uint32_t to) {
         why = "the snapshot in the older layout is not compared";
     }
     if (const auto found = unchecked_in(facts, to); !found.empty()) {
-        why +=
-            (why.empty() ? "replica " : ", and replica ") + quote(found.front().name) +
-            (found.size() > 1 ? " and " + std::to_string(found.size() - 1) + " more check" : " checks") +
-            " no snapshots; that takes a state hash, and in C++ follow_checked<App>() or --check-snapshots";
+        why += (why.empty() ? "replica " : ", and replica ") + quote(found.front().name) +
+               (found.size() > 1 ? " and " + std::to_string(found.size() - 1) + " more check" : " checks") +
+               " no snapshots; upgrade such a replica, and leave out --no-check-snapshots";
     }
     return why;
 }

@@ -36,7 +36,7 @@ public interface Application {
 
     /**
      * Returns a hash of the whole state, computed afresh, as with {@link RunningHash}. It checks snapshots, and
-     * replicas compare it. Without it they compare their records, which cannot reveal a field that a save forgets.
+     * replicas compare it. A replica that takes snapshots does not start without it.
      */
     default long stateHash() throws Exception {
         throw new UnsupportedOperationException("this application does not define stateHash()");
