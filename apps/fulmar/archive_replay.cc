@@ -227,8 +227,7 @@ int run_replay(ReplayOptions& options, bool has_id) {
                                      {.name = options.topic,
                                          .from = from.empty() ? "beginning" : from,
                                          .count = options.count,
-                                         .follows = options.follow,
-                                         .fails_at_damage = true},
+                                         .follows = options.follow},
                                      "archive replay");
     return done ? kExitPass : report("archive replay", done.error());
 }

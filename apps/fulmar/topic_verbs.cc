@@ -42,13 +42,13 @@ Status print_topic(const ArchiveServer& server, const TopicReadOptions& options,
     const bool json = server.common.json;
     std::unique_ptr<TopicReader> reader;
     std::int64_t messages = 0;
-    std::int64_t damaged_bytes = 0;
+    std::int64_t losses = 0;
     const auto wants_more = [&] { return options.count == 0 || messages < options.count; };
     topic.is_live = options.is_live;
     topic.on_error = [&, tell = topic.on_error](
                          const Error& error) { reader->error() ? void() : tell(error); };
     topic.events.on_gap = [&](const Gap& gap) {
-        damaged_bytes += options.fails_at_damage && gap.cause == GapCause::kDamaged ? gap.length : 0;
+        losses += archive_client::is_loss(gap) && wants_more() ? 1 : 0;
         if (json) {
             print_json({{"event", "gap"}, {"cause", to_string(gap.cause)}, {"session_id", gap.session_id},
                 {"position", gap.position}, {"length", gap.length}, {"text", gap.text}});
@@ -81,14 +81,14 @@ Status print_topic(const ArchiveServer& server, const TopicReadOptions& options,
         waiter.idle(frames, reader->next_due(waiter.now()));
     }
     if (json && !options.follows) {
-        print_json({{"messages", messages}, {"pass", damaged_bytes == 0}});
+        print_json({{"messages", messages}, {"pass", losses == 0}});
     }
-    if (damaged_bytes > 0) {
+    if (losses > 0) {
         return fail(ErrorCode::kGeneric,
             fmt::format(
-                "the replay of topic {} lacks {} bytes, because the archive's files are damaged: find "
-                "them with `fulmar archive verify`, and repair them from a copy",
-                options.name, damaged_bytes));
+                "topic {} lacks messages at {} of the gaps above, which say why: start after them, "
+                "or see \"A topic's reader ends at a loss\" in CHANGELOG.md",
+                options.name, losses));
     }
     return Done{};
 }
@@ -118,15 +118,20 @@ Status publish_topic(const ArchiveServer& server, const std::string& name,
                     message->size(), writer->publication()->max_message_length()));
         }
     }
-    Result<bool> is_durable = false;
-    const Status awaited = await_topic(waiter, *writer, done ? server.timeout_s : 1, [&] {
-        is_durable = writer->poll_flush();
+    // A close has 5 s of patience, and a longer --timeout adds the rest.
+    const std::int64_t position = writer->publication()->position();
+    (void)await_topic(waiter, *writer, done ? server.timeout_s - 5 : 0, [&] {
+        const Result<bool> is_durable = writer->poll_flush();
+        done = is_durable ? done : Unexpected{is_durable.error()};
         return !is_durable || *is_durable;
     });
-    done = !done ? done : !is_durable ? Status(Unexpected{is_durable.error()}) : awaited;
+    if (const Status closed = writer->close(); !closed) {
+        done =
+            done ? closed : fail(ErrorCode::kGeneric, done.error().message + "; " + closed.error().message);
+    }
     if (server.common.json) {
-        print_json({{"sent", sent}, {"position", writer->publication()->position()},
-            {"durable_position", writer->durable_position()}, {"pass", done.has_value()}});
+        print_json({{"sent", sent}, {"position", position}, {"durable_position", writer->durable_position()},
+            {"pass", done.has_value()}});
     } else {
         fmt::print("{} messages sent{}\n", sent, done ? " and recorded" : "");
     }

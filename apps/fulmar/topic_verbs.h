@@ -18,10 +18,10 @@ struct TopicReadOptions {
     std::int64_t count = 0;
     bool follows = true;  ///< Otherwise it ends when it has caught up.
     bool is_live = false;
-    bool fails_at_damage = false;  ///< It reads on past damage, and fails at its end.
 };
 
-/// Prints the messages, and each gap on stderr. With --json, each has its cursor.
+/// Prints the messages, and each gap on stderr. With --json, each has its cursor. It reads on past a loss,
+/// and fails at its end.
 [[nodiscard]] Status print_topic(
     const ArchiveServer& server, const TopicReadOptions& options, std::string_view verb);
 

@@ -24,12 +24,17 @@ bool is_driver_named(const std::string& dir) {
     return !dir.empty() || is_set("FULMAR_DIR") || is_set("AERON_DIR");
 }
 
-Status probe_driver(const std::string& dir) {
+Status probe_driver(const std::string& dir, std::int32_t counter_type) {
     FileMemoryMap memory_map;
     SystemClock clock;
     FULMAR_TRY(expanded, expand_home(dir.empty() ? default_directory() : dir));
-    FULMAR_TRY_VOID(Client::try_connect({.dir = std::move(expanded)}, {&memory_map, &clock}));
-    return Done{};
+    FULMAR_TRY(client, Client::try_connect({.dir = std::move(expanded)}, {&memory_map, &clock}));
+    bool is_found = counter_type < 0;
+    if (!is_found) {
+        client->counters().for_each(
+            [&](const auto& counter) { is_found |= counter.type_id == counter_type; });
+    }
+    return is_found ? Status(Done{}) : fail(ErrorCode::kGeneric, "the driver has no such counter");
 }
 
 }  // namespace fulmar::drivers

@@ -27,6 +27,7 @@ struct LinkedDriver {
 /// Whether `dir` or the environment names a driver's directory.
 [[nodiscard]] bool is_driver_named(const std::string& dir);
 /// Looks whether a driver runs in this directory, without waiting. An empty one stands for the default.
-[[nodiscard]] Status probe_driver(const std::string& dir);
+/// With a `counter_type`, the driver must also have such a counter.
+[[nodiscard]] Status probe_driver(const std::string& dir, std::int32_t counter_type = -1);
 
 }  // namespace fulmar::drivers

@@ -22,8 +22,9 @@ Result<std::unique_ptr<TopicReader>> TopicReader::open(
 
 std::unique_ptr<TopicWriter> TopicWriter::open(
     Client& client, std::string name, const TopicOptions& options) {
-    return std::make_unique<TopicWriter>(
-        std::make_unique<Core>(client, std::move(name), options, connector_on(client)));
+    auto writing = std::make_unique<Core>(client, std::move(name), options, connector_on(client));
+    writing->close_at_end();
+    return std::make_unique<TopicWriter>(std::move(writing));
 }
 
 template <class End>

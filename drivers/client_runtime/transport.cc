@@ -144,9 +144,11 @@ class Transport::Core : Round {
                 tell_({ErrorCode::kGeneric, std::move(why)});
             }
         }
-        if (lacked_driver_ && !publications_.empty()) {
-            if (auto warning = late_driver_.look(now, *lacked_driver_)) {
-                tell_({ErrorCode::kGeneric, *std::move(warning)});
+        const auto is_open = [](const auto& each) { return !each->is_closed(); };
+        if (lacked_driver_ && std::ranges::any_of(publications_, is_open)) {
+            if (const auto& failure = late_driver_.look(now, *lacked_driver_)) {
+                std::ranges::for_each(publications_, [](const auto& each) { each->close(); });
+                tell_({ErrorCode::kGeneric, *failure});
             }
         }
         return driver != nullptr ? client_->poll(now) : 0;

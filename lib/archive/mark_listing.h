@@ -1,9 +1,11 @@
-/// Divides a recording into slices of time by its marks, from a position on and within one segment.
+/// Divides a recording into slices, from a position on and within one segment. They are its turns, or without
+/// those, spans of time by its marks.
 /// threads: as StorageTask.
 #pragma once
 
 #include <vector>
 
+#include "archive/sidecar_reader.h"
 #include "archive/time_marks.h"
 #include "archive/topic_state.h"
 
@@ -14,8 +16,9 @@ class MarkListing final : public StorageTask {
     /// A slice ends at the first mark that is so much later than its beginning.
     static constexpr std::int64_t kSliceMs = 250;
 
-    /// The subject's time is ignored.
-    MarkListing(StorageHub& hub, const MarkSearch::Subject& subject, std::int64_t from);
+    /// The subject's time is ignored. `origin` is the run's turn_origin(), or 0 for spans of time in any
+    /// case.
+    MarkListing(StorageHub& hub, const MarkSearch::Subject& subject, std::int64_t from, std::int64_t origin);
 
     /// When it is done. The last slice reaches as far as the marks that were read can tell. There is none if
     /// the segment has no marks.
@@ -24,16 +27,20 @@ class MarkListing final : public StorageTask {
     [[nodiscard]] std::int64_t end() const { return end_; }
 
   private:
-    enum class State : std::uint8_t { kSearch, kOpen, kRead, kClose };
+    enum class State : std::uint8_t { kTurns, kTurnsRead, kSearch, kOpen, kRead, kClose };
 
     void step() override;
     void on_answer(port::StorageCompletion& completion) override;
+    /// Returns whether it has all the turns that it can list.
+    [[nodiscard]] bool take_turns();
     void take_marks(std::size_t count);
 
     const std::int64_t recording_id_;
     const std::int64_t from_;
     const std::int64_t base_;
     const std::int64_t end_;
+    const std::int64_t origin_;
+    SidecarReader sidecar_;
     MarkSearch search_;
     State state_ = State::kSearch;
     port::FileHandle file_ = port::FileHandle::kNone;

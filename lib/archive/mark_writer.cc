@@ -109,9 +109,7 @@ void MarkWriter::add(std::int64_t position, std::int64_t base) {
 }
 
 void MarkWriter::close(std::int64_t position) {
-    if (marked_base_) {
-        add(position, *marked_base_);
-    }
+    note_silence(position);
     is_closing_ = true;
 }
 

@@ -44,6 +44,8 @@ class MarkWriter final : public StorageTask {
     void note(std::span<const std::byte> block, std::int64_t position, std::int64_t time_ns);
     /// When the newest block arrived. It never goes back.
     [[nodiscard]] std::int64_t latest_ns() const { return latest_ns_; }
+    /// Marks the end so far, once the stream is silent. A killed archive then knows that nothing came later.
+    void note_silence(std::int64_t position) { marked_base_ ? add(position, *marked_base_) : void(); }
     /// Marks the recording's end. The writer is done once all is written.
     void close(std::int64_t position);
 

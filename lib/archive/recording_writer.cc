@@ -181,7 +181,7 @@ std::size_t RecordingWriter::room() const {
     return static_cast<std::size_t>(segment->end() - submitted_);
 }
 
-bool RecordingWriter::write(std::span<const std::byte> block, std::int64_t position) {
+bool RecordingWriter::write(std::span<const std::byte> block, std::int64_t position, std::int64_t turn) {
     FULMAR_ASSERT(position == submitted_, "blocks follow one another");
     FULMAR_ASSERT(
         block.size() >= wire::kDataHeaderLength && block.size() % wire::kFrameAlignment == 0, "whole frames");
@@ -206,7 +206,7 @@ bool RecordingWriter::write(std::span<const std::byte> block, std::int64_t posit
         return false;
     }
     const auto length = static_cast<std::int64_t>(block.size());
-    segment.checksums().add(padding ? SidecarKind::kPadding : SidecarKind::kData, length, bytes);
+    segment.checksums().add(padding ? SidecarKind::kPadding : SidecarKind::kData, length, bytes, turn);
     entry.end = submitted_ + length;
     entry.bytes = bytes.size();
     entry.submitted = now_;

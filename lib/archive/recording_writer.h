@@ -91,8 +91,8 @@ class RecordingWriter final : public StorageUser {
     [[nodiscard]] std::size_t room() const;
     /// Takes whole frames that lie in one term and follow what was taken before. `block` is unchanged until
     /// written_position() has passed it. Padding comes alone, as one frame with its whole length, of which
-    /// the header is written. False: not now; nothing was taken.
-    [[nodiscard]] bool write(std::span<const std::byte> block, std::int64_t position);
+    /// the header is written. False: not now; nothing was taken. `turn` goes into its SidecarEntry.
+    [[nodiscard]] bool write(std::span<const std::byte> block, std::int64_t position, std::int64_t turn = 0);
 
     /// From now on a sync begins only while something before `position` is not durable, or after finish(). It
     /// is for an owner that keeps the later bytes safe elsewhere. Returns whether the limit has changed.

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <utility>
 
 #include "archive/checksum.h"
 #include "base/assert.h"
@@ -19,8 +20,7 @@ using base::store_le;
 constexpr std::size_t kPosition = 0;
 constexpr std::size_t kLength = 4;
 constexpr std::size_t kChecksum = 8;
-constexpr std::size_t kKind = 12;
-constexpr std::size_t kReserved = 13;
+constexpr std::size_t kKind = 12;  // one byte, and then the upper three of the turn
 constexpr std::size_t kDurable = 16;
 constexpr std::size_t kEpoch = 24;
 constexpr std::size_t kCheck = 28;
@@ -93,9 +93,9 @@ void write_sidecar_entry(
     store_le(slot, kPosition, static_cast<std::uint32_t>(entry.position - base));
     store_le(slot, kLength, static_cast<std::uint32_t>(entry.length));
     store_le(slot, kChecksum, entry.checksum);
-    store_le(slot, kKind, entry.kind);
+    store_le(slot, kKind, static_cast<std::uint32_t>(entry.turn >> 32 << 8) | std::to_underlying(entry.kind));
     store_le(slot, kDurable, entry.durable);
-    store_le(slot, kEpoch, entry.epoch);
+    store_le(slot, kEpoch, entry.turn != 0 ? static_cast<std::uint32_t>(entry.turn) : entry.epoch);
     store_le(slot, kCheck, check_of(slot, base, number));
 }
 
@@ -114,7 +114,7 @@ SidecarSlot read_sidecar_slot(
     if (number == 0) {
         return {.state = is_header_of(at, base, segment_length) ? State::kHeader : State::kBad};
     }
-    const SidecarEntry entry{
+    SidecarEntry entry{
         .kind = static_cast<SidecarKind>(load_le<std::uint8_t>(at, kKind)),
         .position = base + load_le<std::uint32_t>(at, kPosition),
         .length = load_le<std::uint32_t>(at, kLength),
@@ -122,7 +122,9 @@ SidecarSlot read_sidecar_slot(
         .epoch = load_le<std::uint32_t>(at, kEpoch),
         .durable = load_le<std::int64_t>(at, kDurable),
     };
-    static_assert(kReserved + 3 == kDurable, "zero in this version");
+    if (const std::int64_t upper = load_le<std::uint32_t>(at, kKind) >> 8; upper != 0) {
+        entry.turn = upper << 32 | std::exchange(entry.epoch, 0);
+    }
     return {.state = is_sane(entry, base, segment_length) ? State::kEntry : State::kBad, .entry = entry};
 }
 

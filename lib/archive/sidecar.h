@@ -17,6 +17,9 @@
 /// power goes in between *and* the disk has spoilt a block of that very epoch which it had confirmed, then
 /// the block is taken for one that was on its way, and cut. Without such a disk nothing durable is ever cut.
 ///
+/// An entry of a topic's run has its turn (turns.h) in place of the epoch's number, and in three further
+/// bytes.
+///
 /// A stream that an archive without sidecars recorded, or went on with, has none, or has bytes that no entry
 /// covers; those are judged by their frames alone.
 ///
@@ -66,6 +69,7 @@ struct SidecarEntry {
     std::uint32_t checksum = 0;
     std::uint32_t epoch = 0;   ///< syncs that had completed since the writer began; counts around
     std::int64_t durable = 0;  ///< of the recording, when this was written
+    std::int64_t turn = 0;     ///< from 2^32 to below 2^56, or 0 for none
 
     [[nodiscard]] std::int64_t end() const { return position + length; }
     /// Bytes from `position` on that the checksum is of.

@@ -19,16 +19,18 @@ SidecarBuffer::SidecarBuffer(
     }
 }
 
-void SidecarBuffer::add(SidecarKind kind, std::int64_t length, std::span<const std::byte> bytes) {
+void SidecarBuffer::add(
+    SidecarKind kind, std::int64_t length, std::span<const std::byte> bytes, std::int64_t turn) {
     FULMAR_ASSERT(has_room(), "the caller waits for room");
     SidecarEntry* last = count_ > 0 ? &entries_[count_ - 1] : nullptr;
     const bool joins = last != nullptr && kind == SidecarKind::kData && last->kind == SidecarKind::kData &&
-                       last->length + length <= kSidecarSpan;
+                       last->turn == turn && last->length + length <= kSidecarSpan;
     if (joins) {
         last->checksum = crc32c(bytes, last->checksum);
         last->length += length;
     } else {
-        entries_[count_] = {.kind = kind, .position = end_, .length = length, .checksum = crc32c(bytes)};
+        entries_[count_] = {
+            .kind = kind, .position = end_, .length = length, .checksum = crc32c(bytes), .turn = turn};
         ++count_;
     }
     end_ += length;

@@ -26,7 +26,7 @@ class SidecarBuffer {
 
     [[nodiscard]] bool has_room() const { return count_ < kEntriesMax; }
     /// A block that follows the one before. `bytes`: what the checksum covers. There is room.
-    void add(SidecarKind kind, std::int64_t length, std::span<const std::byte> bytes);
+    void add(SidecarKind kind, std::int64_t length, std::span<const std::byte> bytes, std::int64_t turn = 0);
     [[nodiscard]] bool has_entries() const { return count_ > 0; }
 
     struct Write {

@@ -8,7 +8,7 @@
 
 namespace fulmar::archive {
 
-struct TopicSchema : sbe::Schema<"fulmar.archive.topics", 7181, 1> {};
+struct TopicSchema : sbe::Schema<"fulmar.archive.topics", 7181, 2> {};
 
 /// An archive that knows this schema gives this as its protocol's version. Aeron's clients ignore the patch.
 inline constexpr std::int32_t kTopicsProtocolVersion = kControlProtocolVersion | 100;
@@ -54,6 +54,8 @@ enum class RunState : std::uint8_t {
 /// session's next request replaces one that is held.
 /// witness: that of the run before `nextRun`, or 0.  slicesRun: the run whose slices from `slicesFrom` on are
 /// wanted, or -1.  writerId: see writer_session_id().
+/// seenTurn: from a reader of the one order, else -1. It sets its TurnGate, on which it relies if `isFree`.
+/// Unless that gate is at the present turn, the archive answers once it has other than `seenCommits`.
 struct TopicRequest
     : sbe::Message<TopicSchema, "TopicRequest", 1, ControlSessionId, CorrelationId,
           sbe::Field<"topicId", 3, std::uint64_t>, sbe::Field<"timeNs", 4, std::int64_t>,
@@ -63,6 +65,9 @@ struct TopicRequest
           sbe::Field<"slicesRun", 14, std::int64_t, sbe::Since<1>>,
           sbe::Field<"slicesFrom", 15, std::int64_t, sbe::Since<1>>,
           sbe::Field<"writerId", 16, std::int32_t, sbe::Since<1>>,
+          sbe::Field<"seenTurn", 17, std::int64_t, sbe::Since<2>>,
+          sbe::Field<"seenCommits", 18, std::int64_t, sbe::Since<2>>,
+          sbe::Field<"isFree", 19, std::uint8_t, sbe::Since<2>>,
           sbe::Group<"runs", 10, sbe::Field<"number", 11, std::int64_t>>,
           sbe::Data<"name", 12, sbe::VarAscii>> {};
 
@@ -82,6 +87,8 @@ struct TopicAnswer
           sbe::Field<"writerId", 38, std::int32_t, sbe::Since<1>>,
           sbe::Field<"resendStreamId", 39, std::int32_t, sbe::Since<1>>,
           sbe::Field<"resendUntil", 40, std::int64_t, sbe::Since<1>>,
+          sbe::Field<"turn", 42, std::int64_t, sbe::Since<2>>,
+          sbe::Field<"commits", 43, std::int64_t, sbe::Since<2>>,
           sbe::Group<"runs", 17, sbe::Field<"number", 18, std::int64_t>,
               sbe::Field<"recordingId", 19, std::int64_t>, sbe::Field<"entry", 20, std::int64_t>,
               sbe::Field<"join", 21, std::int64_t>, sbe::Field<"start", 22, std::int64_t>,

@@ -52,10 +52,10 @@ struct RunFacts {
     }
 };
 
-/// A part of a run that begins where the one before it ends. All of it has arrived within kSliceMsMax.
+/// A part of a run that begins where the one before it ends. It is a turn, or has arrived within kSliceMsMax.
 struct Slice {
     std::int64_t until = 0;
-    std::int64_t earliest_ms = 0;
+    std::int64_t rank = 0;  ///< its turn (turns.h), or else the time at which it begins
 
     bool operator==(const Slice&) const = default;
 };
@@ -84,6 +84,10 @@ struct TopicState {
     std::int32_t writer_id = 0;  ///< for a new writer; 0: the topic's channel leaves it no choice of ids
     Resend resend{};
     std::vector<Slice> slices{};
+
+    // An archive of release 0.5.0 leaves these too.
+    std::int64_t turn = -1;
+    std::int64_t commits = 0;
 };
 
 inline void put_topic(sbe::Encoder<TopicAnswer>& to, const TopicState& topic) {
@@ -98,6 +102,7 @@ inline void put_topic(sbe::Encoder<TopicAnswer>& to, const TopicState& topic) {
     to.set<"writerId">(topic.writer_id)
         .set<"resendStreamId">(topic.resend.stream_id)
         .set<"resendUntil">(topic.resend.until);
+    to.set<"turn">(topic.turn).set<"commits">(topic.commits);
     auto runs = to.group<"runs">();
     for (const auto& [number, run] : topic.runs) {
         auto added = runs.add();
@@ -145,6 +150,8 @@ inline void put_topic(sbe::Encoder<TopicAnswer>& to, const TopicState& topic) {
     topic.now_ms = std::clamp<std::int64_t>(from.get<"nowMs">().value_or(-1), -1, kTimeMax);
     topic.held_ns = std::clamp<std::int64_t>(from.get<"heldNs">().value_or(0), 0, kTimeMax);
     topic.writer_id = from.get<"writerId">().value_or(0);
+    topic.turn = from.get<"turn">().value_or(-1);
+    topic.commits = from.get<"commits">().value_or(0);
     topic.resend = {
         from.get<"resendStreamId">().value_or(0), position(from.get<"resendUntil">().value_or(0))};
     const std::span<const std::byte> slices = from.data<"slices">();

@@ -40,6 +40,8 @@ ArchiveResult<std::int64_t> ask_about_topic(ArchiveClient& archive, const std::s
             request.set<"awaitedRun">(question.awaited_run).set<"awaitedPosition">(question.awaited_position);
             request.set<"witness">(question.witness).set<"writerId">(question.writer_id);
             request.set<"slicesRun">(question.slices_run).set<"slicesFrom">(question.slices_from);
+            request.set<"seenTurn">(question.seen_turn).set<"seenCommits">(question.seen_commits);
+            request.set<"isFree">(question.is_free ? 1 : 0);
             auto runs = request.group<"runs">();
             for (const std::int64_t number : question.runs) {
                 runs.add().set<"number">(number);
@@ -104,7 +106,6 @@ ArchiveStatus TopicLink::step(Instant now) {
         const bool is_late = now - asked_at_ > kAnswerAgeMax;
         is_current_ = std::exchange(wants_at_once_, is_late) || !is_late;
         topic_ = *std::exchange(answer_, std::nullopt);
-        answered_at_ = earlier(asked_at_ + nanoseconds(topic_.held_ns), now);
         if (!std::exchange(last_failure_, {}).empty()) {
             last_told_.clear();
         }
@@ -173,6 +174,10 @@ bool TopicLink::has_news() const {
     return !is_current_ || must_ask_ || archive_->session().has_news();
 }
 
+bool TopicLink::is_fresh() const {
+    return is_current_ && polled_at_ - asked_at_ <= kAnswerAgeMax;
+}
+
 void TopicLink::ask_again(bool at_once) {
     must_ask_ = true;
     wants_at_once_ = wants_at_once_ || at_once;
@@ -195,6 +200,11 @@ void TopicLink::tell(const std::string& text) {
     if (std::exchange(last_told_, text) != text && on_error_) {
         on_error_({ErrorCode::kGeneric, about(text)});
     }
+}
+
+void TopicLink::close() {
+    error_ = error_.value_or(Error{ErrorCode::kGeneric, about("it is closed: open another one")});
+    drop();
 }
 
 void TopicLink::end(const Error& why) {

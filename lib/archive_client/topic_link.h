@@ -29,6 +29,9 @@ struct TopicQuestion {
     std::int64_t slices_run = -1;
     std::int64_t slices_from = 0;
     std::int32_t writer_id = 0;
+    std::int64_t seen_turn = -1;
+    std::int64_t seen_commits = 0;
+    bool is_free = false;
 };
 
 /// errors: kClient if the archive is too old, or is Aeron's.
@@ -75,8 +78,8 @@ class TopicLink {
     [[nodiscard]] bool is_local() const { return options_.control_request_channel.starts_with("aeron:ipc"); }
     /// Its id is 0 before the first answer.
     [[nodiscard]] const archive::TopicState& topic() const { return topic_; }
-    /// The archive has made that answer no earlier.
-    [[nodiscard]] Instant answered_at() const { return answered_at_; }
+    /// The archive has answered lately, so a restore cannot have come since.
+    [[nodiscard]] bool is_fresh() const;
     [[nodiscard]] Client& client() const { return client_; }
     [[nodiscard]] std::string obstacle() const;
     [[nodiscard]] const std::optional<Error>& error() const { return error_; }
@@ -85,6 +88,8 @@ class TopicLink {
     [[nodiscard]] std::string about(const std::string& text) const { return "topic " + name_ + ": " + text; }
     void tell(const std::string& text);
     void end(const Error& why);
+    /// Ends it without a word to the error handler.
+    void close();
 
   private:
     [[nodiscard]] ArchiveStatus step(Instant now);
@@ -104,7 +109,6 @@ class TopicLink {
     archive::TopicState topic_;
     std::int64_t request_ = -1;
     Instant asked_at_;
-    Instant answered_at_;
     Instant polled_at_ = Instant::never();
     Instant next_attempt_;
     bool must_ask_ = true;

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "archive/turns.h"
 #include "base/assert.h"
 #include "base/finally.h"
 #include "base/looks.h"
@@ -74,22 +75,22 @@ TopicQuestion TopicReading::question() const {
     question.witness = witness_;
     question.slices_run = slices_wanted_.run;
     question.slices_from = slices_wanted_.from;
+    question.seen_turn = options_.is_live ? -1 : seen_turn_;
+    question.seen_commits = link_.topic().commits;
+    question.is_free = is_free_;
     return question;
 }
 
 void TopicReading::on_answer() {
     const archive::TopicState& topic = link_.topic();
-    witness_ = topic.witness;
-    const Place wanted = std::exchange(slices_wanted_, {.run = -1});
-    for (auto& [number, track] : tracks_) {
-        if (number == wanted.run) {
-            track.times.on_slices(topic.slices);
-        }
-        if (const RunFacts* run = merges() ? facts_of(number) : nullptr) {
-            track.times.on_answer(*run, track.read_to, topic.now_ms);
-        }
+    // An archive of release 0.5.0 has no turns.
+    is_free_ = topic.turn < 0 || std::exchange(seen_turn_, topic.turn) == topic.turn;
+    if (const auto wanted = tracks_.find(std::exchange(slices_wanted_, {.run = -1}).run);
+        wanted != tracks_.end()) {
+        wanted->second.slices.assign(topic.slices);
     }
     if (std::exchange(topic_id_, topic.id) == 0) {
+        witness_ = topic.witness;
         next_run_ = topic.next_run;
         for (const auto& [number, run] : topic.runs) {
             if (number < next_run_) {
@@ -100,20 +101,27 @@ void TopicReading::on_answer() {
             link_.tell("a run has lost its marks of time, so it is read from its start");
         }
         if (topic.is_time_purged) {
-            tell({.cause = GapCause::kPurged,
-                .text =
-                    link_.about(start_ns_ == INT64_MIN ? "messages were purged that came after the oldest one"
-                                                       : "retention has deleted messages that may be from " +
-                                                             base::utc_text(start_ns_) + " or later")});
+            tell_loss({.cause = GapCause::kPurged,
+                          .text = link_.about(start_ns_ == INT64_MIN
+                                                  ? "messages were purged that came after the oldest one"
+                                                  : "retention has deleted messages that may be from " +
+                                                        base::utc_text(start_ns_) + " or later")},
+                {});
         }
         return;
     }
-    const auto forgotten =
-        std::erase_if(tracks_, [this](auto& entry) { return facts_of(entry.first) == nullptr; });
-    if (std::exchange(next_run_, topic.next_run) < topic.next_run || forgotten > 0) {
-        tell({.cause = GapCause::kPurged,
-            .text = link_.about(
-                "whole runs that were not read are gone: read sooner, keep more, or see the archive's log")});
+    const auto is_forgotten = [this](const auto& entry) { return facts_of(entry.first) == nullptr; };
+    const bool has_lost = next_run_ < topic.next_run || std::ranges::any_of(tracks_, is_forgotten);
+    const TopicCursor before = has_lost ? cursor() : TopicCursor{};
+    witness_ = topic.witness;
+    next_run_ = topic.next_run;
+    if (has_lost) {
+        std::erase_if(tracks_, is_forgotten);
+        tell_loss(
+            {.cause = GapCause::kPurged,
+                .text = link_.about(
+                    "whole runs that were not read are gone: read sooner, keep more, or see the archive's log")},
+            before);
     }
 }
 
@@ -122,6 +130,7 @@ void TopicReading::on_lost() {
         replays_.stop(track);
     }
     replays_.close();
+    is_free_ = false;
 }
 
 const RunFacts* TopicReading::facts_of(std::int64_t number) const {
@@ -137,6 +146,25 @@ void TopicReading::tell(const Gap& gap) const {
     }
 }
 
+void TopicReading::tell_loss(Gap gap, const TopicCursor& before) {
+    if (link_.error()) {
+        return;
+    }
+    if (is_loss(gap)) {
+        gap.text += "; to go on without them, start at the cursor " + cursor().text();
+    }
+    if (!ends_at_loss_ || !is_loss(gap)) {
+        return tell(gap);
+    }
+    before_loss_ = before;
+    for (auto& [number, track] : tracks_) {
+        track.resume = INT64_MAX;  // A poll that is under way delivers no more.
+    }
+    link_.end({ErrorCode::kGeneric,
+        gap.text.substr(link_.about("").size()) +
+            " or handle gaps: see \"A topic's reader ends at a loss\" in CHANGELOG.md"});
+}
+
 void TopicReading::announce(const Track& track, const RunFacts& run, bool has_come) const {
     if (options_.events.on_publisher && run.state != RunState::kOutage) {
         options_.events.on_publisher({run.session_id, has_come, track.read_to});
@@ -148,11 +176,14 @@ void TopicReading::pass_gap(Track& track, const RunFacts& run, GapCause cause, s
         return;
     }
     const std::int64_t from = track.message.is_begun() ? track.position : track.read_to;
+    const TopicCursor before = cursor();
     track.move_to(until);
     if (cause != GapCause::kPurged || !FULMAR_PLANTED(kGapUntold)) {
-        tell({cause, run.session_id, from, until - from,
-            link_.about(std::to_string(until - from) + " bytes of the publisher " +
-                        std::to_string(run.session_id) + " are missing, because " + why_missing(cause))});
+        tell_loss(
+            {cause, run.session_id, from, until - from,
+                link_.about(std::to_string(until - from) + " bytes of the publisher " +
+                            std::to_string(run.session_id) + " are missing, because " + why_missing(cause))},
+            before);
     }
 }
 
@@ -163,12 +194,16 @@ void TopicReading::pass_overrun(const Gap& mark) {
     }
     const std::int32_t session_id = facts_of(at_hand_.run)->session_id;
     const std::int64_t before = at_hand_.from = track.position;
+    const TopicCursor place = cursor();
     track.move_to(mark.position + wire::kDataHeaderLength);
     try {
-        tell({GapCause::kOverrun, session_id, mark.position, mark.length,
-            link_.about(std::to_string(mark.length) +
-                        " datagrams are missing, because the archive was a whole term behind its feed: raise "
-                        "the term-length of the topic's channel")});
+        tell_loss(
+            {GapCause::kOverrun, session_id, mark.position, mark.length,
+                link_.about(
+                    std::to_string(mark.length) +
+                    " datagrams are missing, because the archive was a whole term behind its feed: raise "
+                    "the term-length of the topic's channel")},
+            place);
     } catch (...) {
         track.move_to(before);
         must_start_over_ = true;
@@ -190,7 +225,7 @@ void TopicReading::finish(Tracks::iterator entry, const RunFacts& run) {
         }
         track.is_announced = !std::exchange(track.is_broken_off, false);
         track.is_started = false;
-        track.times = {};
+        track.slices = {};
         node.key() = run.successor;
         tracks_.erase(run.successor);
         tracks_.insert(std::move(node));
@@ -231,6 +266,9 @@ bool TopicReading::review(Tracks::iterator entry, const RunFacts& run, Instant n
             pass_gap(track, run, GapCause::kDamaged, std::min(run.damage_to, run.end));
         }
     }
+    if (link_.error()) {
+        return true;
+    }
     if (!run.is_open() && track.read_to >= run.end) {
         const bool may_return = track.is_broken_off && run.state == RunState::kBrokenOff &&
                                 tracks_.size() < archive::kOpenRunsMax &&
@@ -253,8 +291,9 @@ bool TopicReading::review(Tracks::iterator entry, const RunFacts& run, Instant n
     return false;
 }
 
-/// A run that was silent before another began comes first, and so does an earlier one of the same stream. A
-/// reader that does not merge takes each ended run first.
+/// An earlier run of the same stream comes first, and so does the news of whether a run has broken off. A
+/// reader that does not merge also takes each ended run first, and each that was silent before this one
+/// began.
 bool TopicReading::must_wait(const RunFacts& run) const {
     const std::int64_t now_ms = link_.topic().now_ms;
     const std::int64_t began_ms = start_ms(run, now_ms);
@@ -265,7 +304,7 @@ bool TopicReading::must_wait(const RunFacts& run) const {
         }
         const bool is_unread = entry.second.read_to < other->taken;
         if (other->is_open()) {
-            return is_unread && other->latest_ms <= began_ms;
+            return !merges() && is_unread && other->latest_ms <= began_ms;
         }
         if (other->is_same_stream(run)) {
             return true;
@@ -277,49 +316,94 @@ bool TopicReading::must_wait(const RunFacts& run) const {
             return other->state != RunState::kUndecided ||
                    now_ms - kUndecidedWaitMs < std::min(run.began_ms, run.latest_ms);
         }
-        return !merges() || other->latest_ms <= began_ms;
+        return !merges();
     };
-    return began_ms > earliest_ms_ || std::ranges::any_of(tracks_, comes_first);
+    return std::ranges::any_of(tracks_, comes_first);
 }
 
 bool TopicReading::merges() const {
     return !options_.is_live && link_.topic().now_ms >= 0 && !FULMAR_PLANTED(kRunsUnmerged);
 }
 
-void TopicReading::merge(Instant now) {
-    const std::int64_t now_ms = link_.topic().now_ms;
+TopicReading::Step TopicReading::next_step() {
     std::int64_t next_number = 0;
     const RunFacts* next = next_to_start(next_number);
-    bool may_start =
-        next != nullptr && (tracks_.size() < archive::kOpenRunsMax || tracks_.contains(next_number));
-    std::int64_t second_ms = earliest_ms_ = RunTimes::kNever;
-    for (auto& [number, track] : tracks_) {
-        if (const RunFacts* run = track.is_started ? facts_of(number) : nullptr) {
-            track.earliest_ms = track.times.earliest(*run, track.read_to, now_ms);
-            second_ms = std::clamp(track.earliest_ms, earliest_ms_, second_ms);
-            earliest_ms_ = std::min(earliest_ms_, track.earliest_ms);
-            may_start = may_start && (run->is_open() || !run->is_same_stream(*next));
+    bool is_bound = next_number < link_.topic().run_count;  // by the next run
+    Step only;
+    std::size_t unread = 0;
+    std::size_t busy = 0;
+    for (auto& entry : tracks_) {
+        const RunFacts* run = entry.second.is_started ? facts_of(entry.first) : nullptr;
+        if (run != nullptr && entry.second.read_to < run->taken) {
+            ++unread;
+            only = {&entry, run->end};
+            is_bound = is_bound && (next == nullptr || run->is_open() || !run->is_same_stream(*next));
         }
+        busy += run != nullptr && (run->is_open() || entry.second.read_to < run->taken) ? 1U : 0U;
     }
-    // A run that the answer does not have may be of any time.
-    const bool lacks_next = next == nullptr && next_number < link_.topic().run_count;
-    const std::int64_t unstarted_ms = lacks_next ? INT64_MIN : may_start ? start_ms(*next, now_ms) : now_ms;
-    const Duration age = now - link_.answered_at();
-    for (auto& [number, track] : tracks_) {
-        const RunFacts* run = track.is_started ? facts_of(number) : nullptr;
-        if (run == nullptr) {
+    is_bound = is_bound && busy < archive::kOpenRunsMax;
+    if (unread > 1 || (unread == 1 && is_bound)) {
+        return step_by_slices(next_number, is_bound);
+    }
+    const bool is_gated = link_.topic().turn >= 0 || link_.archive() != nullptr;
+    return {only.entry, is_free_ && is_gated && !is_bound ? INT64_MAX : only.limit, unread == 0};
+}
+
+TopicReading::Step TopicReading::step_by_slices(std::int64_t next_number, bool is_bound) {
+    Tracks::value_type* first = nullptr;
+    std::int64_t first_rank = INT64_MAX;
+    std::int64_t second_rank = INT64_MAX;
+    bool knows_all = true;
+    for (auto& entry : tracks_) {
+        Track& track = entry.second;
+        const RunFacts* run = track.is_started ? facts_of(entry.first) : nullptr;
+        if (run == nullptr || track.read_to >= run->taken) {
             continue;
         }
-        const std::int64_t others_ms =
-            std::min(unstarted_ms, track.earliest_ms == earliest_ms_ ? second_ms : earliest_ms_);
-        track.limit = track.times.limit(*run, others_ms, now_ms + age.ns / 1'000'000);
-        const bool lacks_slices =
-            track.limit <= track.read_to && track.read_to < run->taken && !track.times.has_slices();
-        if (lacks_slices && track.earliest_ms == earliest_ms_ && slices_wanted_.run < 0) {
-            slices_wanted_ = {number, track.read_to};
+        if (const auto rank = track.slices.next_rank(track.read_to)) {
+            first = *rank < first_rank ? &entry : first;
+            second_rank = std::clamp(*rank, first_rank, second_rank);
+            first_rank = std::min(first_rank, *rank);
+            continue;
+        }
+        knows_all = false;
+        if (track.read_to < run->end && slices_wanted_.run < 0) {
+            slices_wanted_ = {entry.first, track.read_to};
             link_.ask_again(true);
         }
     }
+    // A run that the answer does not have may be of any time.
+    const RunFacts* next = facts_of(next_number);
+    const std::int64_t next_ms = next != nullptr ? start_ms(*next, link_.topic().now_ms) : INT64_MIN;
+    const auto is_before_next = [&](std::int64_t rank) {
+        return !is_bound ||
+               rank < (rank >= archive::first_turn(0) ? archive::first_turn(next_number) : next_ms);
+    };
+    if (!knows_all || first == nullptr || !is_before_next(first_rank)) {
+        return {.may_start = knows_all};
+    }
+    return {first, first->second.slices.end_of(
+                       [&](std::int64_t rank) { return rank <= second_rank && is_before_next(rank); })};
+}
+
+int TopicReading::read_in_order(int frame_limit) {
+    int frames = 0;
+    for (Step step = merges() ? next_step() : Step{.limit = INT64_MAX}; step.limit > 0 && !link_.error();
+         step = next_step()) {
+        if (step.entry == nullptr) {
+            for (auto& entry : tracks_) {
+                frames += read(entry, step.limit, frame_limit);
+            }
+            break;
+        }
+        const Track& track = step.entry->second;
+        const std::int64_t from = track.read_to;
+        frames += read(*step.entry, step.limit, frame_limit - frames);
+        if (frames >= frame_limit || track.read_to < step.limit || track.read_to == from) {
+            break;
+        }
+    }
+    return frames;
 }
 
 const RunFacts* TopicReading::next_to_start(std::int64_t& number) const {
@@ -332,16 +416,18 @@ const RunFacts* TopicReading::next_to_start(std::int64_t& number) const {
 void TopicReading::start_next() {
     std::int64_t number = 0;
     const RunFacts* run = next_to_start(number);
-    if (run == nullptr || must_wait(*run)) {
+    if (run == nullptr || link_.error() || must_wait(*run)) {
         return;
     }
     if (tracks_.size() >= archive::kOpenRunsMax && !tracks_.contains(number)) {
         return link_.tell(
             "it has more than 64 publishers at once, so the later ones are read only when others have ended");
     }
+    if (merges() && !next_step().may_start) {
+        return;
+    }
     Track& track = tracks_.try_emplace(number, run->entry).first->second;
     track.is_started = true;
-    track.limit = merges() ? 0 : INT64_MAX;
     if (number >= next_run_) {
         next_run_ = number + 1;
         witness_ = link_.topic().now_ms >= 0 ? run->witness() : 0;
@@ -384,7 +470,7 @@ void TopicReading::deliver(Track& track, std::span<const std::byte> frame, const
     track.message.reset();
 }
 
-int TopicReading::read(Tracks::value_type& entry, int frame_limit) {
+int TopicReading::read(Tracks::value_type& entry, std::int64_t limit, int frame_limit) {
     auto& [number, track] = entry;
     const RunFacts* run = track.is_started ? facts_of(number) : nullptr;
     if (run == nullptr) {
@@ -411,7 +497,7 @@ int TopicReading::read(Tracks::value_type& entry, int frame_limit) {
         }
     };
     const int frames = is_live ? live_.poll(*image, on_frame, frame_limit)
-                               : image->bounded_poll(on_frame, track.limit, frame_limit);
+                               : image->bounded_poll(on_frame, limit, frame_limit);
     track.read_to = std::max(track.read_to, image->position());
     return frames;
 }
@@ -439,18 +525,12 @@ int TopicReading::poll(int frame_limit) {
                 break;
             }
         }
-        merges() ? merge(now) : void();
         start_next();
         if (options_.is_live) {
             live_.join(is_caught_up());
         }
-    } else if (merges()) {
-        merge(now);
     }
-    int frames = 0;
-    for (auto& entry : tracks_) {
-        frames += read(entry, frame_limit);
-    }
+    const int frames = read_in_order(frame_limit);
     if (live_.subscription() != nullptr) {
         live_.let_pass([this](const Image& image) { return awaits(image); });
     }
@@ -479,7 +559,17 @@ bool TopicReading::has_read_its_runs() const {
     });
 }
 
+TopicCursor TopicReading::cursor() const {
+    TopicCursor cursor;
+    copy_cursor(cursor);
+    return cursor;
+}
+
 void TopicReading::copy_cursor(TopicCursor& to) const {
+    if (before_loss_) {
+        to = *before_loss_;
+        return;
+    }
     to.topic_id = topic_id_;
     to.next_run = next_run_;
     to.witness = witness_;
@@ -532,9 +622,7 @@ bool TopicReader::is_caught_up() const {
 }
 
 std::string TopicReader::cursor() const {
-    archive_client::TopicCursor cursor;
-    reading_->copy_cursor(cursor);
-    return cursor.text();
+    return reading_->cursor().text();
 }
 
 const std::optional<Error>& TopicReader::error() const {

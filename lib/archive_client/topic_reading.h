@@ -13,6 +13,11 @@
 
 namespace fulmar::archive_client {
 
+/// Returns whether messages are missing for certain. Any other gap is a doubt.
+[[nodiscard]] inline bool is_loss(const Gap& gap) {
+    return gap.cause == GapCause::kPurged || gap.length > 0;
+}
+
 class TopicReading : private TopicLink::User {
   public:
     /// errors: kGeneric for a damaged cursor.
@@ -32,6 +37,9 @@ class TopicReading : private TopicLink::User {
     [[nodiscard]] bool is_crowded() const;
     [[nodiscard]] const TopicLink& link() const { return link_; }
 
+    /// A loss ends it also if it has a handler for gaps, which then hears only of doubts.
+    void end_at_loss() { ends_at_loss_ = true; }
+    [[nodiscard]] TopicCursor cursor() const;
     /// It reuses the cursor's memory.
     void copy_cursor(TopicCursor& to) const;
     [[nodiscard]] Client& client() const { return link_.client(); }
@@ -44,6 +52,12 @@ class TopicReading : private TopicLink::User {
 
   private:
     using Tracks = std::map<std::int64_t, Track>;
+    /// What comes next in the one order.
+    struct Step {
+        Tracks::value_type* entry = nullptr;  ///< the only track to read; null: all of them, or none
+        std::int64_t limit = 0;
+        bool may_start = false;  ///< Nothing unread comes before the next run.
+    };
 
     [[nodiscard]] TopicQuestion question() const override;
     void on_answer() override;
@@ -57,17 +71,21 @@ class TopicReading : private TopicLink::User {
     [[nodiscard]] const archive::RunFacts* next_to_start(std::int64_t& number) const;
     void start_next();
     [[nodiscard]] bool merges() const;
-    /// Sets the tracks' limits, and asks for what it lacks to raise them.
-    void merge(Instant now);
+    /// It asks for the slices that it lacks to go on.
+    [[nodiscard]] Step next_step();
+    [[nodiscard]] Step step_by_slices(std::int64_t next_number, bool is_bound);
+    int read_in_order(int frame_limit);
     [[nodiscard]] bool has_read_its_runs() const;
     [[nodiscard]] bool must_wait(const archive::RunFacts& run) const;
     void pass_gap(Track& track, const archive::RunFacts& run, GapCause cause, std::int64_t until);
     void pass_overrun(const Gap& mark);
     void tell(const Gap& gap) const;
+    /// The reader has just moved past the gap, from `before`.
+    void tell_loss(Gap gap, const TopicCursor& before);
     void announce(const Track& track, const archive::RunFacts& run, bool has_come) const;
 
     [[nodiscard]] bool awaits(const Image& live_image) const;
-    int read(Tracks::value_type& entry, int frame_limit);
+    int read(Tracks::value_type& entry, std::int64_t limit, int frame_limit);
     void deliver(Track& track, std::span<const std::byte> frame, const Header& header);
 
     const TopicHandler handler_;
@@ -79,7 +97,10 @@ class TopicReading : private TopicLink::User {
     std::int64_t next_run_ = 0;
     std::uint32_t witness_ = 0;
     Tracks tracks_;
-    std::int64_t earliest_ms_ = INT64_MAX;  // of the started tracks' unread messages
+    std::int64_t seen_turn_ = 0;
+    bool is_free_ = false;  // The replays bring nothing of a later turn than that.
+    bool ends_at_loss_ = !options_.events.on_gap;
+    std::optional<TopicCursor> before_loss_;  // that has ended it
     Place slices_wanted_{.run = -1};
     Place at_hand_;
     LiveStream live_{link_};

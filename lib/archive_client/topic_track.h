@@ -31,9 +31,7 @@ struct Track {
     bool is_started = false;
     bool is_announced = false;
     bool is_broken_off = false;  ///< The reader has been told so. The track stays in case its stream goes on.
-    RunTimes times;
-    std::int64_t earliest_ms = 0;    ///< of its unread messages
-    std::int64_t limit = INT64_MAX;  ///< Other runs come before what lies beyond.
+    RunSlices slices;
 
     // The replay.
     std::int64_t request = -1;

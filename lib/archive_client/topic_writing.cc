@@ -4,6 +4,7 @@
 #include "base/looks.h"
 #include "client/inherited.h"
 #include "client/offer_again.h"
+#include "fulmar/waiter.h"
 #include "wire/frame.h"
 
 namespace fulmar::archive_client {
@@ -13,12 +14,15 @@ namespace {
 constexpr Duration kFirstRunWait = seconds(1);
 /// A writer asks whether its messages are durable after so many bytes, so that its copies stay few.
 constexpr std::int64_t kConfirmationLength = 1 << 20;
+/// A close gives up after so long without progress.
+constexpr Duration kClosePatience = seconds(5);
 
 }  // namespace
 
 TopicWriting::TopicWriting(
     Client& client, std::string name, const TopicOptions& options, TopicLink::Connect connect)
-    : link_(client, std::move(name), options.archive, std::move(connect), options.on_error, *this) {}
+    : on_error_(options.on_error),
+      link_(client, std::move(name), options.archive, std::move(connect), options.on_error, *this) {}
 
 TopicQuestion TopicWriting::question() const {
     TopicQuestion question{.purpose = archive::TopicPurpose::kWrite,
@@ -26,8 +30,10 @@ TopicQuestion TopicWriting::question() const {
         .next_run = next_run_,
         .witness = witness_,
         .writer_id = id_};
+    if (last_run_) {
+        question.runs = {*last_run_};
+    }
     if (open_run_) {
-        question.runs = {*open_run_};
         question.awaited_run = awaited_ > durable_ ? *open_run_ : -1;
         question.awaited_position = awaited_;
     }
@@ -170,12 +176,15 @@ void TopicWriting::on_answer() {
         next_run_ = std::max(next_run_, number + 1);
         if (run.session_id == publication_->session_id() &&
             run.initial_term_id == publication_->initial_term_id()) {
-            if (is_new && run.entry < std::min(run.join, durable_)) {
+            const std::int64_t stored = is_new ? run.entry : std::max(run.entry, run.end);
+            if (stored < durable_ && (!is_new || run.entry < run.join) &&
+                std::exchange(lacked_from_, stored) != stored) {
                 loss_ = Error{ErrorCode::kGeneric,
-                    link_.about("the archive lacks messages from the position " + std::to_string(run.entry) +
+                    link_.about("the archive lacks messages from the position " + std::to_string(stored) +
                                 " on that were durable, as after a restore: send them again")};
             }
             follow(run);
+            last_run_ = number;
             open_run_ = run.is_open() ? std::optional(number) : std::nullopt;
         }
     }
@@ -214,6 +223,45 @@ TopicWriter::TopicWriter(std::unique_ptr<Core> writing) : writing_(std::move(wri
 
 TopicWriter::~TopicWriter() {
     client::leave_if_inherited(writing_);
+    if (writing_ == nullptr || !writing_->must_close_) {
+        return;
+    }
+    if (const Status closed = close(); !closed && writing_->on_error_) {
+        writing_->on_error_(closed.error());
+    }
+}
+
+Status TopicWriter::close() {
+    archive_client::TopicWriting& own = *writing_;
+    Client& client = own.client();
+    std::optional<Waiter> waiter;
+    std::pair<std::int64_t, std::int64_t> reached;
+    for (Instant deadline = client.now() + archive_client::kClosePatience;
+         own.durable_ < own.offered_ && !error() && client.check_may_wait() && client.now() < deadline;) {
+        own.await_durable();
+        own.poll();
+        const std::pair progress{own.durable_, own.resending_ != nullptr ? own.resending_->position() : 0};
+        if (progress > reached) {
+            reached = progress;
+            deadline = client.now() + archive_client::kClosePatience;
+        } else if (!client.wait_step()) {
+            (waiter ? *waiter : waiter.emplace(client)).idle(0, earlier(deadline, next_due(client.now())));
+        }
+    }
+    std::optional<Error> left = std::exchange(own.loss_, std::nullopt);
+    if (own.durable_ < own.offered_ && !own.is_closed_) {
+        left = Error{ErrorCode::kGeneric,
+            obstacle() + "; the writer is closed, and its last " +
+                std::to_string(own.offered_ - own.durable_) +
+                " bytes may be lost: see \"Closing a topic's writer waits\" in CHANGELOG.md" +
+                (left ? "; " + left->message : "")};
+    }
+    own.is_closed_ = true;
+    own.link_.close();
+    if (own.publication_ != nullptr) {
+        own.publication_->close();
+    }
+    return left ? Status(Unexpected{*left}) : Done{};
 }
 
 OfferResult TopicWriter::offer(std::span<const std::byte> message) {
@@ -250,10 +298,11 @@ Result<bool> TopicWriter::poll_flush() {
     if (own.loss_) {
         return Unexpected{*std::exchange(own.loss_, std::nullopt)};
     }
-    if (own.durable_ < own.offered_ && error()) {
+    if (own.offered_ > 0 && error()) {
         return Unexpected{*error()};
     }
-    return own.durable_ >= own.offered_;
+    // A restore may have removed what was durable, and only the archive can tell.
+    return own.offered_ == 0 || (own.durable_ >= own.offered_ && own.link_.is_fresh());
 }
 
 void TopicWriter::poll() {

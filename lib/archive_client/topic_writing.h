@@ -21,6 +21,8 @@ class TopicWriting : private TopicLink::User {
     virtual ~TopicWriting() = default;
 
     [[nodiscard]] Client& client() const { return link_.client(); }
+    /// The writer's destructor calls close(). Without this it is as if its process had died.
+    void close_at_end() { must_close_ = true; }
 
   private:
     friend class fulmar::TopicWriter;
@@ -43,6 +45,7 @@ class TopicWriting : private TopicLink::User {
     /// An old answer counts too, so that a seldom offer succeeds. A flush tells what that has lost.
     [[nodiscard]] bool is_recorded() const { return open_run_ && is_followed_; }
 
+    const ErrorHandler on_error_;
     TopicLink link_;
     client::Requested<ExclusivePublication> publication_;
     std::string channel_;
@@ -55,7 +58,11 @@ class TopicWriting : private TopicLink::User {
     std::uint32_t witness_ = 0;
     bool has_next_run_ = false;
     bool is_followed_ = false;  // This session has brought an answer.
+    bool must_close_ = false;
+    bool is_closed_ = false;
     std::optional<std::int64_t> open_run_;
+    std::optional<std::int64_t> last_run_;
+    std::int64_t lacked_from_ = -1;  // the last position from which durable messages were gone
     std::int64_t offered_ = 0;
     std::int64_t awaited_ = 0;
     std::int64_t durable_ = 0;

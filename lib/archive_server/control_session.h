@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "archive/auth.h"
+#include "archive/turns.h"
 #include "archive_server/counters.h"
 #include "archive_server/options.h"
 #include "archive_server/responder.h"
@@ -80,6 +81,8 @@ class ControlSession {
     [[nodiscard]] Responder& responder() { return responder_; }
     [[nodiscard]] bool is_listing() const { return listing_ != nullptr; }
     void begin_listing(std::unique_ptr<Listing> listing) { listing_ = std::move(listing); }
+
+    std::shared_ptr<TurnGate> gate;  ///< for its replays, if it reads a topic in the one order
 
   private:
     int open();

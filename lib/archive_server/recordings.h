@@ -33,6 +33,8 @@ class Recordings {
         [[nodiscard]] virtual std::int32_t segment_length() const = 0;
         /// A new recording is in the catalog. It takes no message before a call has returned true.
         [[nodiscard]] virtual bool admit(const Recording& recording, std::int64_t image_id) = 0;
+        /// A recording that was admitted is about to run.
+        virtual void prepare(RecordingSession::Init& /*init*/) {}
         /// The stop position is durable. `is_whole`: it is the end of the stream.
         virtual void on_end(std::int64_t recording_id, bool is_whole) = 0;
         /// A stream is not recorded, and the error log says why.

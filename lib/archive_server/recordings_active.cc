@@ -305,6 +305,9 @@ void Recordings::run(Active& active) {
     active.init.written = active.written.get();
     active.recorded.set(active.init.position);
     active.written.set(active.init.position);
+    if (active.subscriber->owner != nullptr) {
+        active.subscriber->owner->prepare(active.init);
+    }
     const std::int64_t position = active.init.position;
     active.session = std::make_unique<RecordingSession>(
         std::move(active.init), recorder_.storage(), context_.options.writer);

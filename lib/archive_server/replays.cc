@@ -55,6 +55,7 @@ void Replays::start(Asker asker, const Request& request) {
     replay->rights = request.rights;
     if (const ControlSession* session = context_.sessions.find(asker.control_session_id)) {
         replay->client = session->description();
+        replay->init.gate = is_of_topic ? session->gate : nullptr;
     }
     if (!set_range(asker, request, recording, replay->init)) {
         return;

@@ -109,6 +109,12 @@ void Requests::handle(ControlSession& session, Asker asker, const sbe::Decoder<T
         }
         topic.readers.insert(session.id());
     }
+    if (const std::int64_t seen_turn = request.get<"seenTurn">().value_or(-1); seen_turn >= 0) {
+        if (session.gate == nullptr) {
+            session.gate = std::make_shared<TurnGate>(topic.turns);
+        }
+        session.gate->set(seen_turn, request.get<"isFree">() == 1);
+    }
     session.begin_listing(
         answer_about_topic(context_, topic, topics_.times(), request, writer_id.value_or(0)));
 }

@@ -94,13 +94,14 @@ std::optional<std::int64_t> TimeLookups::last_ms(std::int64_t recording_id, Sear
     return done->before() ? done->before()->mark.time_ns / 1'000'000 : -1;
 }
 
-std::shared_ptr<const MarkListing> TimeLookups::list(const RunFacts& run, std::int64_t from) {
+std::shared_ptr<const MarkListing> TimeLookups::list(
+    const RunFacts& run, std::int64_t from, std::int64_t origin) {
     auto subject = subject_of(run.recording_id);
     if (!subject || listings_.size() == kSearchesMax) {
         return nullptr;
     }
-    subject->end_position = run.taken;
-    return listings_.emplace_back(std::make_shared<MarkListing>(context_.storage, *subject, from));
+    subject->end_position = origin != 0 ? run.end : run.taken;
+    return listings_.emplace_back(std::make_shared<MarkListing>(context_.storage, *subject, from, origin));
 }
 
 int TimeLookups::poll() {

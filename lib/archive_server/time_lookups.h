@@ -36,8 +36,9 @@ class TimeLookups {
     /// The same for the time of the last mark.
     [[nodiscard]] std::optional<std::int64_t> last_ms(std::int64_t recording_id, Search& search);
     /// Begins to list the slices of a run. Returns null while there is no room for that, and for a run that
-    /// is gone.
-    [[nodiscard]] std::shared_ptr<const MarkListing> list(const RunFacts& run, std::int64_t from);
+    /// is gone. With an `origin` of its turns, they end with what is durable.
+    [[nodiscard]] std::shared_ptr<const MarkListing> list(
+        const RunFacts& run, std::int64_t from, std::int64_t origin);
 
     int poll();
     [[nodiscard]] bool is_idle() const { return searches_.empty() && listings_.empty(); }

@@ -204,11 +204,13 @@ void Topic::watch_outage() {
     add_run(outage);
 }
 
-/// A recording's marks never go back, so only a new one can have the right time again.
+/// A recording's marks never go back, so only a new one can have the right time again. It also has new
+/// numbers for its turns.
 void Topic::watch_clock() {
     for (const auto& [recording_id, number] : open_) {
         const TopicRun* run = look_at(number);
-        if (run != nullptr && run->latest_ms > context_.clock.epoch_ms() + kClockStepMs) {
+        if (run != nullptr &&
+            (run->latest_ms > context_.clock.epoch_ms() + kClockStepMs || turns->is_used_up(number))) {
             recordings_.renew(recording_id);
         }
     }
@@ -253,6 +255,11 @@ bool Topic::admit(const Recording& recording, std::int64_t image_id) {
     return false;
 }
 
+void Topic::prepare(RecordingSession::Init& init) {
+    init.turns = turns;
+    init.run = open_.at(init.recording_id);
+}
+
 void Topic::link(std::int64_t number) {
     last_stream_ = note_.runs.at(number).state != RunState::kOutage ? number : last_stream_;
     const std::int64_t before = note_.runs.at(number).earlier;
@@ -293,6 +300,7 @@ int Topic::show_begun() {
     for (; !beginning_.empty() && parts_.file.is_saved(beginning_.front().ticket); beginning_.pop_front()) {
         FULMAR_ASSERT(beginning_.front().number >= shown_, "runs show in the order of their numbers");
         link(beginning_.front().number);
+        turns->on_run(beginning_.front().number);
         shown_ = beginning_.front().number + 1;
         ++work;
     }

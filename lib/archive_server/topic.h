@@ -56,9 +56,11 @@ class Topic final : public LastingRecording {
     [[nodiscard]] bool has_recording(std::int64_t recording_id) const;
 
     std::set<std::int64_t> readers;  ///< control sessions
+    const std::shared_ptr<TopicTurns> turns = std::make_shared<TopicTurns>();
 
     [[nodiscard]] std::int32_t segment_length() const override;
     bool admit(const Recording& recording, std::int64_t image_id) override;
+    void prepare(RecordingSession::Init& init) override;
     void on_end(std::int64_t recording_id, bool is_whole) override;
     void on_failure() override;
     [[nodiscard]] std::string why_kept() const override;

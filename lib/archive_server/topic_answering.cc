@@ -6,7 +6,7 @@ namespace fulmar::archive {
 namespace {
 
 constexpr Duration kAnswerHeld = seconds(1);
-/// A reader that merges runs passes messages on without a look at their times while its answer is younger
+/// A reader of release 0.5.0 passes messages on without a look at their times while its answer is younger
 /// than kSliceMsMax.
 constexpr Duration kMergingAnswerHeld = milliseconds(400);
 
@@ -24,6 +24,9 @@ class TopicAnswering final : public Listing {
           awaited_position_(request.get<"awaitedPosition">()),
           slices_run_(request.get<"slicesRun">().value_or(-1)),
           slices_from_(request.get<"slicesFrom">().value_or(0)),
+          seen_turn_(request.get<"seenTurn">().value_or(-1)),
+          seen_commits_(request.get<"seenCommits">().value_or(0)),
+          is_free_(request.get<"isFree">() == 1),
           asked_at_(context.now),
           held_until_(
               context.now + (static_cast<TopicPurpose>(request.get<"purpose">()) == TopicPurpose::kRead &&
@@ -124,12 +127,14 @@ class TopicAnswering final : public Listing {
 
     [[nodiscard]] bool find_slices(Instant now) {
         const TopicRun* run = topic_.look_at(slices_run_);
-        if (run == nullptr || run->is_deleted || !state_.slices.empty() || slices_from_ >= run->taken ||
-            run->start >= run->taken) {
+        const bool has_turns = seen_turn_ >= 0;
+        if (run == nullptr || run->is_deleted || !state_.slices.empty() ||
+            std::max(slices_from_, run->start) >= (has_turns ? run->end : run->taken)) {
             return true;
         }
         if (marks_ == nullptr) {
-            marks_ = times_.list(*run, std::max(slices_from_, run->start));
+            marks_ = times_.list(
+                *run, std::max(slices_from_, run->start), has_turns ? turn_origin(slices_run_) : 0);
             listed_ = *run;
         }
         if (marks_ == nullptr || !marks_->is_done()) {
@@ -141,24 +146,29 @@ class TopicAnswering final : public Listing {
             slices.push_back({done->end(), run->began_ms});
         }
         // The newest mark may still be on its way to the disk.
-        if (listed_.is_open() && slices.back().until == listed_.taken && now < held_until_ &&
-            listed_.latest_ms - slices.back().earliest_ms > kSliceMsMax) {
+        if (!has_turns && listed_.is_open() && slices.back().until == listed_.taken && now < held_until_ &&
+            listed_.latest_ms - slices.back().rank > kSliceMsMax) {
             slices.pop_back();
         }
         for (Slice& slice : slices) {
-            slice.earliest_ms = run->at_most_its_end(slice.earliest_ms, context_);
+            slice.rank = slice.rank < first_turn(0) ? run->at_most_its_end(slice.rank, context_) : slice.rank;
         }
         state_.slices = std::move(slices);
         return !state_.slices.empty();
     }
 
     [[nodiscard]] bool is_awaited() {
+        if (seen_turn_ >= 0) {
+            return topic_.turns->commits() != seen_commits_ &&
+                   !(is_free_ && topic_.turns->turn() == seen_turn_);
+        }
         const TopicRun* run = topic_.look_at(awaited_run_);
         return run != nullptr && run->end >= awaited_position_;
     }
 
     void complete() {
         state_.now_ms = context_.clock.epoch_ms();
+        state_.commits = topic_.turns->commits();
         auto next = topic_.runs().lower_bound(state_.next_run);
         state_.next_run =
             next != topic_.runs().end() ? std::min(next->first, topic_.run_count()) : topic_.run_count();
@@ -170,6 +180,13 @@ class TopicAnswering final : public Listing {
                 (state_.runs[number] = *run).latest_ms = run->at_most_its_end(run->latest_ms, context_);
             }
         }
+        // Whatever has an earlier turn than a message below any run's end was taken before this look.
+        for (auto& [number, run] : state_.runs) {
+            if (const TopicRun* later = run.is_open() ? topic_.look_at(number) : nullptr) {
+                run.taken = later->taken;
+            }
+        }
+        state_.turn = topic_.turns->turn();
         state_.summary = is_listing_ ? topic_.summary() : topic_.short_summary();
         state_.slices.resize(std::min(state_.slices.size(), slices_max(state_.runs.size())));
         state_.witness = topic_.witness_before(state_.next_run);
@@ -189,6 +206,9 @@ class TopicAnswering final : public Listing {
     const std::int64_t awaited_position_;
     const std::int64_t slices_run_;
     const std::int64_t slices_from_;
+    const std::int64_t seen_turn_;
+    const std::int64_t seen_commits_;
+    const bool is_free_;
     const Instant asked_at_;
     const Instant held_until_;
     const bool is_listing_;

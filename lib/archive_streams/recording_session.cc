@@ -30,7 +30,13 @@ int RecordingSession::poll(Instant now) {
         init_.image = nullptr;  // the client frees it in a while; what is under way lies in the mapping
     }
     if (!is_finishing_ && marks_.is_ready()) {
-        work += take_blocks();
+        if (const int blocks = take_blocks(); blocks > 0) {
+            work += blocks;
+            silent_at_ = now + kMarkInterval;
+        } else if (now >= silent_at_) {
+            silent_at_ = Instant::never();
+            marks_.note_silence(writer_.submitted_position());
+        }
     }
     marks_.poll();
     work += publish();
@@ -54,7 +60,8 @@ int RecordingSession::take_blocks() {
         const std::int64_t taken = init_.image->block_peek(
             writer_.submitted_position(),
             [&](std::span<const std::byte> block, const BlockInfo& info) {
-                was_taken = writer_.write(block, info.position);
+                const bool has_turns = init_.turns != nullptr && !FULMAR_PLANTED(kTurnsUnmarked);
+                was_taken = writer_.write(block, info.position, has_turns ? init_.turns->take(init_.run) : 0);
                 if (was_taken) {
                     marks_.note(block, info.position, init_.clock->epoch_ns());
                 }
@@ -97,6 +104,9 @@ int RecordingSession::publish() {
         init_.recorded->set(recorded);
         // SYNC(recording.position): release; the bytes below are in the files.
         init_.progress->position.store(recorded, std::memory_order_release);
+        if (init_.turns != nullptr) {
+            init_.turns->on_commit();
+        }
         ++work;
     }
     return work;

@@ -12,6 +12,7 @@
 
 #include "archive/mark_writer.h"
 #include "archive/recording_writer.h"
+#include "archive/turns.h"
 #include "fulmar/counter.h"
 #include "fulmar/image.h"
 #include "port/clock.h"
@@ -47,6 +48,8 @@ class RecordingSession {
         Counter* written = nullptr;   ///< may be null
         std::shared_ptr<LivePosition> progress;
         port::Clock* clock = nullptr;
+        std::shared_ptr<TopicTurns> turns{};  ///< null unless it is a topic's run
+        std::int64_t run = -1;                ///< its number there
     };
 
     RecordingSession(Init init, StorageHub& storage, const WriterOptions& options);
@@ -74,6 +77,7 @@ class RecordingSession {
     MarkWriter marks_;
     std::int64_t told_;
     std::int64_t written_told_;
+    Instant silent_at_ = Instant::never();
     bool is_stopping_ = false;
     bool is_finishing_ = false;
 };

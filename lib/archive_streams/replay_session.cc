@@ -5,6 +5,7 @@
 #include "archive/checksum.h"
 #include "base/assert.h"
 #include "base/bytes.h"
+#include "base/plant.h"
 #include "client/offer_again.h"
 #include "wire/frame.h"
 
@@ -329,7 +330,8 @@ bool ReplaySession::offer_from(Piece& piece) {
     piece.position = position_;
     // Blocks that were read to be checked may go on behind what may be sent.
     const std::int64_t sendable = limit() - position_;
-    if (sendable <= 0) {
+    if (sendable <= 0 ||
+        (init_.gate != nullptr && init_.gate->is_shut() && !FULMAR_PLANTED(kReplayUngated))) {
         return false;
     }
     const Run run = next_run(piece, std::min(init_.publication->available_window(), sendable));

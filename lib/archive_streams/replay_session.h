@@ -53,6 +53,7 @@ class ReplaySession {
         /// Of a recording that is stopped; ignored where `live` is there.
         std::int64_t stop_position = 0;
         std::shared_ptr<const LivePosition> live;
+        std::shared_ptr<const TurnGate> gate;  ///< of a topic's reader, or null
         CountersReader counters;
         std::int32_t limit_counter_id = kNullCounterId;
         std::int64_t limit_registration_id = 0;

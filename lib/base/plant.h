@@ -96,6 +96,8 @@ enum class Plant : int {
     kBytesUnbounded,    ///< retention ignores keep-bytes
     kTimeSkipsAhead,    ///< a start at a time always takes the mark after it
     kRunsUnmerged,      ///< a reader takes runs in turns, whenever they were stored
+    kTurnsUnmarked,     ///< writers that take turns are merged by time alone
+    kReplayUngated,     ///< a replay passes the end of the turn on which its reader relies
     kRestoreUnnoticed,  ///< a cursor is accepted although its runs have been replaced
     kNothingResent,     ///< the archive goes on after a hole that the writer could fill
     kFlushedEarly,      ///< a writer counts what the archive has only taken as durable

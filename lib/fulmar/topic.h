@@ -48,7 +48,9 @@ struct TopicOptions {
     /// A reader that has caught up joins the publishers' own stream. It then gets messages before they are
     /// durable. If it holds a publisher back for two seconds, it goes back to the archive and loses nothing.
     bool is_live = false;
-    StreamHandlers events{};  ///< the handlers of gaps and of publishers that come or go
+    /// The handlers of gaps and of publishers that come or go. Without `on_gap`, a certain loss ends a
+    /// reader.
+    StreamHandlers events{};
     /// Hears of troubles from which the reader or writer tries to recover, and of its end.
     ErrorHandler on_error{};
 };
@@ -56,7 +58,7 @@ struct TopicOptions {
 /// Receives a topic's message. The header has the publisher's session id and position.
 using TopicHandler = std::function<void(std::span<const std::byte> message, const Header& header)>;
 
-/// Reads a topic's messages in order, and reports what is missing as gaps.
+/// Reads a topic's messages in its one order, and reports what is missing as gaps.
 class TopicReader {
   public:
     /// Opens a reader. It returns at once, and connects while it is polled.  errors: the cursor is damaged.
@@ -90,7 +92,7 @@ class TopicReader {
     [[nodiscard]] std::string obstacle() const;
 
     /// Internal: for Fulmar's own libraries; programs should not use it.
-    [[nodiscard]] const Core& reading() const { return *reading_; }
+    [[nodiscard]] Core& reading() const { return *reading_; }
 
   private:
     std::unique_ptr<Core> reading_;
@@ -107,6 +109,7 @@ class TopicWriter {
     class Core;
     /// Internal: for Fulmar's own libraries; programs should not use it.
     explicit TopicWriter(std::unique_ptr<Core> writing);
+    /// Calls close(), and gives its error to `on_error`.
     ~TopicWriter();
     TopicWriter(const TopicWriter&) = delete;
     TopicWriter& operator=(const TopicWriter&) = delete;
@@ -117,8 +120,13 @@ class TopicWriter {
     /// pressured".
     OfferResult offer(std::span<const std::byte> message);
     /// Returns whether all that was offered is as durable as the archive's `sync` makes it. Call it until it
-    /// is.  errors: some messages were not recorded, which is said once; the writer has ended.
+    /// is. It is not while the archive is away.  errors: some messages were not recorded or a restore has
+    /// removed them, which is said once; the writer has ended.
     [[nodiscard]] Result<bool> poll_flush();
+    /// Waits until all that was offered is durable, and ends the writer. It gives up after 5 s without
+    /// progress.
+    /// errors: messages may be lost. The text says how many bytes.
+    [[nodiscard]] Status close();
     /// Connects, and receives the archive's confirmations. Call it while there is nothing to offer.
     void poll();
     /// When the next poll() is due. The thread may sleep until then (fulmar/waiter.h).

@@ -131,6 +131,9 @@ constexpr std::array kTopics{
     PlantRow{Plant::kTimeSkipsAhead, "time-skips-ahead", "a start at a time always takes the mark after it"},
     PlantRow{
         Plant::kRunsUnmerged, "runs-unmerged", "a reader takes runs in turns, whenever they were stored"},
+    PlantRow{Plant::kTurnsUnmarked, "turns-unmarked", "writers that take turns are merged by time alone"},
+    PlantRow{
+        Plant::kReplayUngated, "replay-ungated", "a replay passes the end of the turn that its reader knows"},
     PlantRow{Plant::kRestoreUnnoticed, "restore-unnoticed",
         "a cursor is accepted although its runs were replaced"},
     PlantRow{Plant::kNothingResent, "nothing-resent",

@@ -116,7 +116,7 @@ class ArchiveDamage(ArchiveTest):
         replay = self.verb('replay', '--topic', 't', status=1)
         self.assertEqual(replay.stdout, numbers(1, 9) + numbers(13, 19) + numbers(21, 30))
         self.assertEqual(replay.stderr.count('are missing'), 2, replay.stderr)
-        self.assertIn(f'lacks {4 * FRAME} bytes', replay.stderr.splitlines()[-1])
+        self.assertIn('lacks messages at 2 of the gaps', replay.stderr.splitlines()[-1])
         self.assertIn({'messages': 26, 'pass': False}, self.lines('replay', '--topic', 't', status=1))
         self.assertEqual(self.verb('replay', '--topic', 't', '--count', '9').stdout, numbers(1, 9))
         self.refused('replay', '0', words=[f'positions {9 * FRAME} to {12 * FRAME} '])

@@ -17,6 +17,7 @@ from harness.hindrances import freezable_disk, leave_room, small_disk
 CLIENT_HEARTBEAT = 11
 GOLDEN = os.path.join(os.path.dirname(__file__), '../golden/topics/archive.tar.xz')
 SECOND_GOLDEN = GOLDEN.replace('archive.tar', 'archive-2.tar')
+TURNS_GOLDEN = GOLDEN.replace('archive.tar', 'turns.tar')
 
 
 def numbers(first, last, width=0):
@@ -46,8 +47,8 @@ class Topics(ArchiveTest):
             sent = run([FULMAR, 'pub', '--dir', self.dir, '--topic', topic, *options], stdin=file)
         self.assertEqual(sent.returncode, 0, sent.output())
 
-    def read(self, *options):
-        return self.verb('replay', '--topic', 't', *options)
+    def read(self, *options, status=0):
+        return self.verb('replay', '--topic', 't', *options, status=status)
 
     def summary(self):
         return self.lines('list', '--topics')[0]
@@ -84,7 +85,8 @@ class Topics(ArchiveTest):
                 archive.child.send_signal(end)
                 archive.wait()
                 outage = now()
-        self.assertEqual(self.read('--from', outage).stderr.count('datagrams may be missing'), 1)
+        late = self.read('--from', outage)
+        self.assertEqual((set(late.stdout.split()), late.stderr.count('datagrams may be missing')), ({'third'}, 1))
         read = self.read()
         self.assertEqual(list(dict.fromkeys(read.stdout.split())), ['first', 'second', 'third'])
         self.assertEqual(read.stderr.count('datagrams may be missing'), 2, read.stderr)
@@ -138,16 +140,16 @@ class Topics(ArchiveTest):
             self.write(f'{number}\n')
         await_that(lambda: all(line['stop_position'] > 0 for line in self.lines('list')), 'the runs end')
         self.verb('purge', '1')
-        self.assertRegex(self.read().stderr, 'were purged|a purge has deleted them')
+        self.assertRegex(self.read(status=1).stderr, 'were purged|a purge has deleted them')
         notes = pathlib.Path(self.scratch, 'archive/archive.topics')
         backup = notes.read_bytes()
         self.write('4\n5\n')
-        cursor = json_lines(self.read('--json').stdout)[-3]['cursor']
+        cursor = json_lines(self.read('--json', status=1).stdout)[-3]['cursor']
         archive.stop()
         notes.write_bytes(backup)
         archive = self.archive('archive', None, '--topic', 't')
         self.write('6\n')
-        later = self.read('--from', cursor)
+        later = self.read('--from', cursor, status=1)
         self.assertEqual(later.stdout, '6\n')
         self.assertIn('whole runs', later.stderr)
         self.assertIn('lacks recordings of its stream from 3 on', archive.output())
@@ -217,12 +219,14 @@ class Topics(ArchiveTest):
         cursor = json_lines(self.read('--json').stdout)[0]['cursor']
         self.write(numbers(1, 5000, 1000))
         await_that(lambda: sum(file_sizes(f'{self.scratch}/archive', '2-*.rec')) <= 17 << 16, 'retention')
-        gap, *messages, _ = json_lines(self.read('--from', cursor, '--json').stdout)
-        self.assertEqual(gap['cause'], 'PURGED')
+        gap, *messages, result = json_lines(self.read('--from', cursor, '--json', status=1).stdout)
+        self.assertEqual((gap['cause'], result['pass']), ('PURGED', False))
+        followed = run([FULMAR, 'sub', '--dir', self.dir, '--topic', 't', '--from', cursor, '--count', '1'])
+        self.assertEqual((followed.returncode, followed.stdout.count('\n')), (1, 1))
         self.assertEqual([int(line['message']) for line in messages], list(range(5001 - len(messages), 5001)))
         self.assertGreater(len(messages), 500)
         self.assertEqual(self.read().stderr, '')
-        self.assertIn('retention has deleted', self.read('--from', '2001-01-01').stderr)
+        self.assertIn('retention has deleted', self.read('--from', '2001-01-01', status=1).stderr)
         self.assertEqual(self.verb('replay', str(plain)).stdout, numbers(1, 10))
 
     def test_the_table_is_read_again_and_a_topic_that_leaves_keeps_its_messages(self):
@@ -443,6 +447,24 @@ class Topics(ArchiveTest):
             cursor = file.read().strip()
         self.assertTrue(cursor.startswith('t2-'))
         self.assertEqual(self.read('--from', cursor).stdout, numbers(2, 3))
+
+    def write_sample_of_turns(self):
+        archive = self.archive('archive', None, '--config', self.table('[topics.t]\nchannel = "aeron:ipc?term-length=64k"\n'))
+        writers = [self.start([FULMAR, 'pub', '--dir', self.dir, '--topic', 't'], stdin=subprocess.PIPE) for _ in range(2)]
+        for number in range(1, 9):
+            writers[number % 2].send(f'{number}\n')
+            await_that(lambda: self.read().stdout == numbers(1, number), 'the message')
+        archive.stop()
+        with tarfile.open(TURNS_GOLDEN, 'x:xz') as sample:
+            sample.add(f'{self.scratch}/archive', 'archive')
+
+    def test_the_sample_of_turns_opens_in_its_order_without_its_times(self):
+        with tarfile.open(TURNS_GOLDEN) as sample:
+            sample.extractall(self.scratch)
+        for marks in glob.glob(f'{self.scratch}/archive/*.time'):
+            os.remove(marks)
+        self.archive('archive', None, '--topic', 't')
+        self.assertEqual(self.read().stdout, numbers(1, 8))
 
 
 class Deaths(ArchiveTest):

@@ -73,11 +73,9 @@ void OwnDriver::drain_at_end() {
     drains_ = true;
 }
 
-void OwnDriver::look_for_late_driver(Instant now) {
+std::optional<std::string> OwnDriver::look_for_late_driver(Instant now) {
     const std::lock_guard guard(mutex_);
-    if (const auto warning = late_driver_.look(now, sealing_)) {
-        print(*warning);
-    }
+    return late_driver_.look(now, sealing_);
 }
 
 void OwnDriver::end() {

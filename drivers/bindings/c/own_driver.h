@@ -29,8 +29,8 @@ class OwnDriver {
     /// Makes end() deliver what publications have taken. Sessions need no such wait, because their protocol
     /// tells what has arrived.
     void drain_at_end();
-    /// Prints a warning, once, if the driver that it lacked has started.
-    void look_for_late_driver(Instant now);
+    /// Returns why no publication may go on (LateDriver).
+    [[nodiscard]] std::optional<std::string> look_for_late_driver(Instant now);
     /// The process's exit calls it too, since the directory would stay otherwise.
     void end();
 

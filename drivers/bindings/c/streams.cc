@@ -33,8 +33,10 @@ class PublicationObject final : public Offering {
     void look_for_late_driver() {
         if (OwnDriver* driver = loop()->own_driver()) {
             if (const Instant now = loop()->now(); now >= next_driver_look_) {
+                if (const auto failure = driver->look_for_late_driver(now)) {
+                    raise(FULMAR_ENDED, *failure, EndReason::kOther);
+                }
                 next_driver_look_ = now + seconds(1);
-                driver->look_for_late_driver(now);
             }
         }
     }

@@ -41,6 +41,9 @@ void await_ready(End& end, Loop& loop, const Pin& caller) {
     }
 }
 
+/// It gets the error of the writer that this thread closes. Without it, that goes to standard error.
+thread_local std::optional<Error>* close_error = nullptr;
+
 class TopicWriterObject final : public Offering {
   public:
     TopicWriterObject(std::shared_ptr<Loop> owner, const Pin& caller, const char* const* options)
@@ -51,6 +54,13 @@ class TopicWriterObject final : public Offering {
         writer_ = TopicWriter::open(client(), topic_in(given), topic);
         await_ready(*writer_, *loop(), caller);
     }
+    ~TopicWriterObject() override {
+        if (const Status closed = writer_->close(); !closed) {
+            close_error != nullptr ? void(*close_error = closed.error()) : warn(closed.error());
+        }
+    }
+    TopicWriterObject(const TopicWriterObject&) = delete;
+    TopicWriterObject& operator=(const TopicWriterObject&) = delete;
 
     fulmar_status offer(
         std::span<const std::byte> bytes, std::int64_t reserved_value, std::uint64_t* position) override {
@@ -106,7 +116,7 @@ class TopicReaderObject final : public Receiving {
   public:
     TopicReaderObject(std::shared_ptr<Loop> owner, const Pin& caller, const char* const* options)
         : Receiving(std::move(owner), caller) {
-        const Options given(options, {"topic", "archive", "credentials-file", "from", "live"});
+        const Options given(options, {"topic", "archive", "credentials-file", "from", "live", "end-at-loss"});
         const TopicStart start =
             value_or_raise(TopicStart::parse(given.text("from").value_or("beginning")), FULMAR_INVALID);
         TopicOptions topic = topic_options(given, *loop());
@@ -132,6 +142,9 @@ class TopicReaderObject final : public Receiving {
         reader_ =
             value_or_raise(TopicReader::open(client(), topic_in(given), start, on_message, std::move(topic)),
                 FULMAR_INVALID);
+        if (given.is_true("end-at-loss")) {
+            reader_->reading().end_at_loss();
+        }
         await_ready(*reader_, *loop(), caller);
         reader_->reading().copy_cursor(after_);
     }
@@ -216,6 +229,14 @@ fulmar_status fulmar_topic_writer_open(
 
 fulmar_status fulmar_topic_writer_flush(fulmar_publication* publication, uint64_t* position) {
     return guarded([&] { return topic_end<TopicWriterObject>(Use<Offering>(publication)).flush(position); });
+}
+
+fulmar_status fulmar_topic_writer_close(fulmar_publication* publication) {
+    std::optional<fulmar::Error> error;
+    close_error = &error;
+    close_handle(publication, Kind::kPublication);
+    close_error = nullptr;
+    return error ? refuse(FULMAR_FAILED, error->message) : FULMAR_OK;
 }
 
 fulmar_status fulmar_topic_reader_open(

@@ -1,3 +1,4 @@
+import fulmar.FulmarException;
 import fulmar.TopicReader;
 import fulmar.TopicWriter;
 import fulmar.Transport;
@@ -5,7 +6,10 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Writes the topic "t", and prints what a reader gets from the beginning and from each cursor. */
+/**
+ * Writes the topic "t", and prints what a reader gets from the beginning and from each cursor. With a second
+ * argument, it prints the error of a reader that lacks messages.
+ */
 final class TopicCases {
     private static TopicReader reader;
 
@@ -26,12 +30,21 @@ final class TopicCases {
 
     public static void main(String[] arguments) throws Exception {
         try (Transport transport = Transport.open("dir=" + arguments[0])) {
+            if (arguments.length > 1) {
+                try {
+                    read(transport, arguments[1], new ArrayList<>());
+                } catch (FulmarException loss) {
+                    System.out.println(loss.reason() + " " + loss.getMessage());
+                }
+                return;
+            }
             TopicWriter writer = transport.publishTopic("t");
             long position = 0;
             for (byte letter = 'a'; letter <= 'c'; ++letter) {
                 position = writer.send(new byte[] {letter});
             }
             Cases.check(writer.flush() == position, "the flush returns the last position");
+            writer.close();
             List<String> cursors = new ArrayList<>();
             System.out.println(read(transport, "beginning", cursors));
             for (String cursor : cursors.subList(0, 2)) {

@@ -5,7 +5,7 @@ import socket
 import subprocess
 import zipfile
 
-from harness import IS_ROOT, main, udp_port
+from harness import FULMAR, IS_ROOT, await_that, main, run, udp_port
 from harness.archive_rig import ARCHIVE
 from java_rig import CASES, CLASS_PATH, JAR, JavaTest
 
@@ -17,6 +17,9 @@ class Alone(JavaTest):
     def test_a_topic_is_written_and_read_from_each_cursor(self):
         self.start([ARCHIVE, '--dir', self.dir, '--archive-dir', 'archive', '--topic', 't']).await_line('ready in')
         self.assertEqual(self.assert_ends(self.java(*CLASS_PATH, 'TopicCases', self.dir)).stdout, '[a, b, c]\n[b, c]\n[c]\n')
+        await_that(lambda: run([FULMAR, 'archive', 'purge', '--dir', self.dir, '0']).returncode == 0, 'the run is purged')
+        lost = self.assert_ends(self.java(*CLASS_PATH, 'TopicCases', self.dir, '2001-01-01T00:00:00Z')).stdout
+        self.assertRegex(lost, '^REFUSED .*retention has deleted.* cursor t2-')
 
     def test_a_raw_server_answers_its_caller(self):
         self.driver('--port', 'udp', '--allow-raw')

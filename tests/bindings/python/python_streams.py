@@ -4,6 +4,7 @@ import contextlib
 import datetime
 import os
 import pathlib
+import re
 import signal
 import socket
 import threading
@@ -92,7 +93,7 @@ class Streams(PythonTest):
                 ''', self.channel))
         self.assertIn('bytes that no receiver has confirmed', publisher.stderr)
 
-    def test_a_publisher_warns_of_a_driver_that_starts_after_it(self):
+    def test_a_publisher_fails_beside_an_archive_that_starts_after_it(self):
         user = f'late-{os.getpid()}'
         with fulmar.Subscription(self.channel, 7) as subscription:
             publisher = self.start(python('''
@@ -104,8 +105,10 @@ class Streams(PythonTest):
                 ''', self.channel), env={'USER': user})
             subscription.receive(30)
             driver = self.driver('--dir-delete-on-shutdown', 'true', directory=f'/dev/shm/aeron-{user}')
-            await_that(lambda: f'a driver has started in {driver.dir}' in publisher.stderr, 'the warning')
-            self.assertEqual(driver.stop(), 0)
+            archive = self.start([ARCHIVE, '--attach', driver.dir, '--archive-dir', f'{self.scratch}/archive', '--topic', 't'])
+            self.assertEqual(publisher.wait(), 1)
+            self.assertIn(f'an archive has started on the driver in {driver.dir}', publisher.stderr)
+            self.assertEqual((archive.stop(), driver.stop()), (0, 0))
 
     def test_a_subscriber_says_why_it_refuses_a_sender(self):
         with fulmar.Publication(self.channel + '|mtu=8k', 7):
@@ -153,7 +156,8 @@ class Topics(ArchiveTest):
             feed.sendto(bytes(992), address)
         await_that(lambda: 'raw_overrun' in run([FULMAR, 'top', '--once', '--json', '--dir', self.dir]).stdout, 'the overrun')
         archive.child.send_signal(signal.SIGCONT)
-        await_that(lambda: '6 datagrams' in self.verb('replay', '--topic', 't').stderr, 'the recorded gap')
+        await_that(lambda: '6 datagrams' in run([FULMAR, 'archive', 'replay', '--dir', self.dir, '--topic', 't']).stderr,
+                   'the recorded gap')
         self.assertIn('6 datagrams are missing', self.verb('replay', '0').stderr)
         feed.sendto(b'last', address)
         cursor, told = '', []
@@ -164,6 +168,30 @@ class Topics(ArchiveTest):
                     told.append(message.data)
                 cursor = reader.cursor
         self.assertEqual(told, [bytes(992)] * 64 + [6, b'last'])
+        told = []
+        with self.assertRaises(fulmar.EndedError) as ended, fulmar.TopicReader('t', dir=self.dir) as reader:
+            told.extend(reader)
+        self.assertEqual(len(told), 64)
+        with fulmar.TopicReader('t', re.findall(r't2-\S+', str(ended.exception))[0], dir=self.dir) as reader:
+            self.assertEqual(reader.receive(30).data, b'last')
+
+    def test_a_close_stores_what_is_left_or_fails(self):
+        self.driver('--port', 'udp')
+        archive = self.start([ARCHIVE, '--attach', self.dir, '--archive-dir', f'{self.scratch}/archive', '--topic', 't'])
+        archive.await_line('ready in')
+        with fulmar.TopicWriter('t', dir=self.dir) as writer:
+            for _ in range(1000):
+                writer.offer(b'trade')
+        writer = fulmar.TopicWriter('t', dir=self.dir)
+        writer.offer(b'trade')
+        writer.flush()
+        self.assertEqual(self.verb('replay', '--topic', 't').stdout, 'trade\n' * 1001)
+        archive.child.send_signal(signal.SIGSTOP)
+        self.addCleanup(archive.child.send_signal, signal.SIGCONT)
+        await_that(lambda: 'T (stopped)' in pathlib.Path(f'/proc/{archive.pid}/status').read_text(), 'the archive stops')
+        writer.offer(b'left')
+        self.assertRaisesRegex(fulmar.Error, 'last 64 bytes may be lost', writer.close)
+        writer.close()
 
     def test_a_seldom_writer_is_never_refused_and_is_no_problem(self):
         self.archive('archive', None, '--topic', 't')

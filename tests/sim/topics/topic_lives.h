@@ -23,6 +23,9 @@ struct TopicLedger {
         std::int64_t time_ns = 0;
         bool is_durable = false;  ///< A flush has said so.
         std::int64_t flushed_ns = INT64_MAX;
+        std::int64_t offered_step =
+            0;  ///< These two count all offers and flushes, which may have the same time.
+        std::int64_t flushed_step = INT64_MAX;
     };
     struct Writer {
         std::int32_t session_id = 0;
@@ -37,9 +40,11 @@ struct TopicLedger {
     bool has_retention = false;
     bool may_write = false;
     std::optional<std::size_t> turn{};  ///< Only this process writes.
-    std::int64_t marks_lost_ns = 0;     ///< Older messages may have lost their marks of time.
+    bool passes_turn = false;  ///< The process whose turn it is writes a little, flushes, and passes it on.
+    std::size_t processes = 0;
     int restores = 0;
     int flushes = 0;
+    std::int64_t steps = 0;
     std::vector<Writer> writers{};  ///< one for each life
     TopicCounts counts{};
 };
@@ -87,10 +92,12 @@ class TopicWriterLife final : public SimProcess::Life {
             flush(own);
         } else if (now >= next_at_) {
             if (const OfferResult result = writer_.offer(messages_.message(own.sent.size()))) {
-                own.sent.push_back({result.position(), SimClock::true_epoch_ns(ledger_.time)});
+                own.sent.push_back({.end = result.position(),
+                    .time_ns = SimClock::true_epoch_ns(ledger_.time),
+                    .offered_step = ++ledger_.steps});
                 next_at_ = now + microseconds(draws_.chance(0.02) ? draws_.between(0, 40'000)
                                                                   : draws_.between(0, 1'000));
-                is_flushing_ = draws_.chance(0.05);
+                is_flushing_ = draws_.chance(ledger_.passes_turn ? 0.6 : 0.05);
                 return 1;
             }
         }
@@ -110,9 +117,14 @@ class TopicWriterLife final : public SimProcess::Life {
                                    : ledger_.verdict.fail("a writer that lives has lost messages: " +
                                                           is_durable.error().message);
         }
+        if (ledger_.passes_turn && ledger_.turn == process_ && settled_ < own.sent.size()) {
+            ledger_.turn = draws_.below(ledger_.processes);
+            ledger_.count(TopicCount::kFlushedTurns);
+        }
         for (; settled_ < own.sent.size(); ++settled_) {
             own.sent[settled_].is_durable = true;
             own.sent[settled_].flushed_ns = SimClock::true_epoch_ns(ledger_.time);
+            own.sent[settled_].flushed_step = ++ledger_.steps;
             own.flushed_at = ledger_.time.now;
         }
         is_flushing_ = false;
@@ -146,8 +158,9 @@ struct ReaderStore {
     bool is_caught_up = false;
     std::map<std::uint64_t, std::set<std::uint64_t>> got{};  ///< numbers, by the writer's life
     std::vector<Gap> gaps{};
-    std::int64_t newest_ns = 0;  ///< when the newest message that it has got was sent
-    int restores = 0;            ///< before its start
+    std::vector<std::pair<std::uint64_t, std::uint64_t>> order{};  ///< life and number, as it has got them
+    std::int64_t newest_step = 0;  ///< when the newest message that it has got was offered
+    int restores = 0;              ///< before its start
 };
 
 class TopicReaderLife final : public SimProcess::Life {
@@ -207,20 +220,20 @@ class TopicReaderLife final : public SimProcess::Life {
             ledger_.verdict.fail(store_.name + " got message " + std::to_string(number) + " of writer " +
                                  std::to_string(life) + " after " + std::to_string(*got.rbegin()));
         }
-        check_time(ledger_.writers.at(life).sent.at(number));
+        if (!is_live_) {
+            check_order(ledger_.writers.at(life).sent.at(number));
+            store_.order.emplace_back(life, number);
+        }
         got.insert(number);
         ledger_.count(TopicCount::kDelivered);
         store_.start = TopicStart::after(reader_->cursor());
     }
 
-    void check_time(const TopicLedger::Sent& sent) {
-        if (!is_live_ && sent.flushed_ns <= store_.newest_ns - seconds(1).ns &&
-            store_.newest_ns > ledger_.marks_lost_ns) {
-            ledger_.verdict.fail(store_.name + " got a message after one that was sent " +
-                                 std::to_string((store_.newest_ns - sent.flushed_ns) / 1'000'000) +
-                                 " ms after it was stored");
+    void check_order(const TopicLedger::Sent& sent) {
+        if (sent.flushed_step < store_.newest_step) {
+            ledger_.verdict.fail(store_.name + " got a message after one that was offered after its flush");
         }
-        store_.newest_ns = std::max(store_.newest_ns, sent.time_ns);
+        store_.newest_step = std::max(store_.newest_step, sent.offered_step);
     }
 
     TopicLedger& ledger_;

@@ -1,6 +1,7 @@
 #include "tests/sim/topics/topic_world.h"
 
 #include <deque>
+#include <ranges>
 
 #include "tests/sim/archive_host.h"
 #include "tests/sim/topics/topic_lives.h"
@@ -32,13 +33,14 @@ class TopicWorld {
             nodes_.back()->start();
         }
         start_archive();
-        for (std::uint64_t i = 1 + draws_.below(2); i > 0; --i) {
+        for (std::uint64_t i = 1 + draws_.below(3); i > 0; --i) {
             Node& node = *nodes_[topic_.is_remote ? 0 : 1];
             writers_.push_back(&add(node, "writer", [this, &node, process = writers_.size()](Client& client) {
                 return std::make_unique<TopicWriterLife>(
                     client, ledger_, topic_options_on(node, verdict_, "writer"), process, draws_.next());
             }));
         }
+        ledger_.processes = writers_.size();
         add_reader(TopicStart::beginning(), 0, false);
         add_reader(TopicStart::beginning(), 1, draws_.chance(0.5));
     }
@@ -54,6 +56,7 @@ class TopicWorld {
         for (std::uint64_t i = 3 + draws_.below(4); i > 0; --i) {
             await_recording();
             run_for(microseconds(draws_.between(0, 200'000)));
+            draws_.chance(0.3) ? pass_turns() : void();
             disturb();
         }
         await_recording();
@@ -65,6 +68,7 @@ class TopicWorld {
         for (const ReaderStore& store : stores_) {
             check_delivery(store, &store == &stores_.back() ? start_ns_ : 0);
         }
+        check_one_order();
         verdict_.failed() ? void() : check_bytes();
         verdict_.failed() ? void() : count_resends();
         trace_.add(TraceKind::kClient, static_cast<std::uint64_t>(time_.now.ns), scheduler_.steps());
@@ -157,7 +161,6 @@ class TopicWorld {
         }
         host_->kill(cuts_power ? std::optional(drivers::MemoryDisk::PowerCut{.torn = draws_.chance(0.5)})
                                : std::nullopt);
-        ledger_.marks_lost_ns = cuts_power ? SimClock::true_epoch_ns(time_) : ledger_.marks_lost_ns;
         if (with_driver) {
             nodes_[1]->crash();
         }
@@ -173,7 +176,6 @@ class TopicWorld {
         drivers::MemoryDisk& disk = host_->disk();
         const auto filler = disk.create("filler", disk.free_space());
         run_for(milliseconds(draws_.between(200, 1'200)));
-        ledger_.marks_lost_ns = SimClock::true_epoch_ns(time_);
         (void)disk.remove("filler");
         disk.close(filler.file);
         disk.sync_directory();
@@ -189,6 +191,15 @@ class TopicWorld {
             ledger_.turn = writers_.size();
             run_for(milliseconds(draws_.between(1'000, 1'200)));
         }
+        ledger_.turn.reset();
+    }
+
+    /// Each writer flushes before the next one begins.
+    void pass_turns() {
+        ledger_.passes_turn = true;
+        ledger_.turn = 0;
+        run_for(milliseconds(draws_.between(10, 300)));
+        ledger_.passes_turn = false;
         ledger_.turn.reset();
     }
 
@@ -306,6 +317,23 @@ class TopicWorld {
                 } else if (sent.time_ns >= from_ns && sent.is_durable &&
                            (!ledger_.has_retention || !store.covers(writer, sent))) {
                     verdict_.fail(store.name + " lacks the durable " + what);
+                }
+            }
+        }
+    }
+
+    /// Any two readers have got the messages that both have in the same order.
+    void check_one_order() {
+        const auto shared = [](const ReaderStore& own, const ReaderStore& other) {
+            return own.order | std::views::filter([&other](const auto& message) {
+                return has(other, message.first, message.second);
+            });
+        };
+        for (const ReaderStore& one : stores_) {
+            for (const ReaderStore& other : stores_) {
+                if (&one != &other && !one.order.empty() && !other.order.empty() &&
+                    !std::ranges::equal(shared(one, other), shared(other, one))) {
+                    verdict_.fail(one.name + " and " + other.name + " got messages in different orders");
                 }
             }
         }

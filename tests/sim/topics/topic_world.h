@@ -1,6 +1,7 @@
 /// A topic with writers and readers in the virtual world. Each party is killed in turn, and the disk fills or
 /// loses its power, or is restored. A writer that lives loses nothing. Each reader gets every durable message
-/// once and in order, or a gap that covers it. Messages that were stored a second apart come in that order.
+/// once and in order, or a gap that covers it. All that are not live get one order, in which a
+/// flushed message comes before each that was offered later.
 /// threads: one.
 #pragma once
 
@@ -19,13 +20,14 @@ enum class TopicCount : std::uint8_t {
     kBrokenGap,
     kResent,
     kTurns,
+    kFlushedTurns,
     kRestore,
     kCursorRefused,
     kCount
 };
 inline constexpr std::array<std::string_view, static_cast<std::size_t>(TopicCount::kCount)> kTopicCountNames{
     "topic_messages", "topic_disk_full", "gap_purged", "gap_not_recorded", "gap_broken_off", "hole_resent",
-    "turns_taken", "restored", "cursor_refused"};
+    "turns_taken", "flushed_turns", "restored", "cursor_refused"};
 using TopicCounts = std::array<std::uint64_t, kTopicCountNames.size()>;
 
 struct TopicWorldResult {

@@ -2,6 +2,7 @@
 import os
 
 from harness import SystemTest, await_that, main, run, udp_port
+from harness.archive_rig import ARCHIVE
 from harness.bypass_rig import CPUS, PEER, PUBLISHER, SUBSCRIBER, assert_one_thread_on
 
 QUOTES = ''.join(f'quote {number}: ACME at {1000 + number}\n' for number in range(1, 6))
@@ -34,15 +35,17 @@ class Transports(SystemTest):
         subscriber = self.deliver('localhost', ['--fulmar-prot=udp'], [])
         self.assertRegex(subscriber.stderr, '^fulmar: --fulmar-prot is ignored.* --fulmar-port')
 
-    def test_a_publisher_warns_of_a_driver_that_starts_after_it(self):
+    def test_a_publisher_fails_beside_an_archive_that_starts_after_it(self):
         user = {'USER': f'late-{os.getpid()}'}
         channel = f'aeron:udp?endpoint=localhost:{udp_port()}|term-length=64k'
         subscriber = self.start([SUBSCRIBER, channel], env=user)
         publisher = self.start([PUBLISHER, channel, '1000'], env=user)
         subscriber.await_line('quote 1:')
         driver = self.driver('--dir-delete-on-shutdown', 'true', directory=f'/dev/shm/aeron-{user["USER"]}')
-        await_that(lambda: f'a driver has started in {driver.dir}' in publisher.stderr, 'the warning')
-        self.assertEqual((driver.stop(), subscriber.stderr), (0, ''))
+        archive = self.start([ARCHIVE, '--attach', driver.dir, '--archive-dir', f'{self.scratch}/archive', '--topic', 't'])
+        self.assertEqual(publisher.wait(), 1)
+        self.assertIn(f'an archive has started on the driver in {driver.dir}', publisher.stderr)
+        self.assertEqual((archive.stop(), driver.stop(), subscriber.stderr), (0, 0, ''))
 
     def test_on_memif_with_a_core(self):
         server, client = self.ends_of_memif()

@@ -4,6 +4,7 @@
 
 #include <doctest/doctest.h>
 
+#include "archive/turns.h"
 #include "archive_client/topic_cursor.h"
 #include "archive_client/topic_merge.h"
 #include "archive_client/topic_unconfirmed.h"
@@ -55,42 +56,37 @@ TEST_CASE("topic writer: each unconfirmed message is found from any position wit
     CHECK_FALSE(kept.after(0));
 }
 
-TEST_CASE("topic merge: a run is read up to the first slice that is later than another run's message") {
-    archive::RunFacts run{
-        .taken = 300, .began_ms = 1000, .latest_ms = 9000, .state = archive::RunState::kWhole};
-    RunTimes times;
-    CHECK(times.earliest(run, 0, 10'000) == 1000);
-    CHECK(times.limit(run, 5000, 10'000) == 0);
-    CHECK(times.limit(run, 9000, 10'000) == 300);
-    times.on_slices({{100, 2000}, {200, 4000}, {300, 8500}});
-    CHECK(times.earliest(run, 0, 10'000) == 2000);
-    CHECK(times.limit(run, 5000, 10'000) == 200);
-    CHECK(times.earliest(run, 200, 10'000) == 8500);
-    CHECK(times.earliest(run, 300, 10'000) == RunTimes::kNever);
+TEST_CASE("topic merge: a run is read up to the first slice that is not due") {
+    RunSlices slices;
+    CHECK_FALSE(slices.next_rank(0));
+    slices.assign({{100, 2000}, {200, 4000}, {300, 8500}});
+    CHECK(slices.next_rank(0) == 2000);
+    CHECK(slices.end_of([](std::int64_t rank) { return rank <= 1000; }) == 0);
+    CHECK(slices.end_of([](std::int64_t rank) { return rank <= 5000; }) == 200);
+    CHECK(slices.next_rank(200) == 8500);
+    CHECK_FALSE(slices.next_rank(300));
 }
 
-TEST_CASE("topic merge: a silent run delays nobody while the archive's answer is fresh") {
-    const archive::RunFacts silent{.taken = 64, .began_ms = 1000, .latest_ms = 1000};
-    const std::int64_t others_ms = RunTimes().earliest(silent, 64, 60'000);
-    CHECK(others_ms == 60'000);
-    const archive::RunFacts busy{.taken = 128, .began_ms = 2000, .latest_ms = 59'990};
-    CHECK(RunTimes().limit(busy, others_ms, 60'500) == INT64_MAX);
-    CHECK(RunTimes().limit(busy, others_ms, 61'000) == 128);
-}
-
-TEST_CASE("topic merge: two answers in short succession give a slice") {
-    archive::RunFacts run{.taken = 100, .began_ms = 1000, .latest_ms = 4900};
-    RunTimes times;
-    times.on_answer(run, 100, 5000);
-    run.taken = 200;
-    run.latest_ms = 5300;
-    times.on_answer(run, 100, 5400);
-    CHECK(times.earliest(run, 100, 5400) == 5000);
-    run.taken = 300;
-    run.latest_ms = 7000;
-    times.on_answer(run, 200, 7000);
-    CHECK(times.earliest(run, 200, 7000) == 5000);
-    CHECK_FALSE(times.has_slices());
+TEST_CASE("topic turns: they rise with each change of the run, and a gate shuts at the next one") {
+    const auto turns = std::make_shared<archive::TopicTurns>();
+    const auto take = [&](std::int64_t run) { return archive::turn_origin(run) + turns->take(run); };
+    archive::TurnGate gate(turns);
+    turns->on_run(3);
+    CHECK(take(3) == archive::first_turn(3));
+    CHECK(take(3) == archive::first_turn(3));
+    gate.set(turns->turn(), false);
+    CHECK_FALSE(gate.is_shut());
+    turns->on_run(4);
+    CHECK(take(3) == archive::first_turn(4));
+    CHECK(take(4) == archive::first_turn(4) + 1);
+    CHECK(gate.is_shut());
+    gate.set(archive::first_turn(3), true);
+    CHECK(gate.is_shut());
+    gate.set(archive::first_turn(3), false);
+    CHECK_FALSE(gate.is_shut());
+    CHECK_FALSE(turns->is_used_up(3));
+    turns->on_run(1 << 24);
+    CHECK(turns->is_used_up(3));
 }
 
 }  // namespace fulmar::archive_client

@@ -65,10 +65,12 @@ class TopicRig : public Rig {
         flush(*writer);
     }
     /// Returns the messages and the causes of gaps, or at last the reader's error.
-    Lines read(const TopicStart& start = TopicStart::beginning()) {
+    Lines read(const TopicStart& start = TopicStart::beginning(), bool handles_gaps = true) {
         Lines told;
         TopicOptions topic;
-        topic.events.on_gap = [&](const Gap& gap) { told.emplace_back(to_string(gap.cause)); };
+        if (handles_gaps) {
+            topic.events.on_gap = [&](const Gap& gap) { told.emplace_back(to_string(gap.cause)); };
+        }
         const auto on_message = [&](std::span<const std::byte> bytes, const Header&) {
             told.emplace_back(reinterpret_cast<const char*>(bytes.data()), bytes.size());
         };
@@ -99,16 +101,77 @@ class TopicRig : public Rig {
 
 }  // namespace
 
-TEST_CASE("topic: writers that take turns are read in the order of time") {
+TEST_CASE("topic: writers that take turns with a flush are read in that order, whatever the clock does") {
     TopicRig rig;
     const std::array writers{rig.open_writer(), rig.open_writer()};
     Lines sent;
-    for (const std::size_t turn : {1U, 0U, 1U, 1U, 0U, 1U}) {
+    for (const std::size_t turn : {1U, 0U, 1U, 1U, 0U, 1U, 0U, 0U, 1U}) {
         rig.send(*writers.at(turn), sent.emplace_back(std::to_string(sent.size())));
         rig.flush(*writers.at(turn));
-        rig.run_until([&] { return !writers[0]->poll_flush() || !writers[1]->poll_flush(); }, seconds(1));
+        rig.clock().set_wall(milliseconds(-40));
     }
     CHECK(rig.read() == sent);
+    rig.stop();
+    rig.clock().set_wall(seconds(-3600));
+    rig.start();
+    rig.flush(*writers[1]);
+    rig.send(*writers[0], sent.emplace_back("restarted"));
+    rig.flush(*writers[0]);
+    CHECK(rig.read() == sent);
+}
+
+TEST_CASE("topic: a start by time brings no old message after the archive was killed") {
+    TopicRig rig;
+    const auto writer = rig.open_writer();
+    rig.send(*writer, "old");
+    rig.flush(*writer);
+    rig.run(seconds(1));
+    const std::int64_t since_ns = rig.clock().epoch_ns();
+    rig.run(seconds(1));
+    const TopicRig::Files killed = rig.back_up();
+    rig.stop();
+    rig.restore(killed);
+    rig.start();
+    rig.write("new");
+    CHECK(rig.read(TopicStart::at(since_ns)) == Lines{"new"});
+}
+
+TEST_CASE("topic: a loss ends a reader that has no handler for gaps, and names the cursor after it") {
+    TopicRig rig(seconds(2));
+    rig.write("read");
+    REQUIRE(rig.read() == Lines{"read"});
+    const TopicStart start = TopicStart::after(rig.cursor);
+    rig.write("purged");
+    rig.run(seconds(4));
+    rig.write("kept");
+    const Lines told = rig.read(start, false);
+    REQUIRE(told.size() == 1);
+    CHECK(rig.read(TopicStart::after(rig.cursor)) == Lines{"PURGED", "kept"});
+    const std::size_t at = told[0].find("t2-");
+    REQUIRE(at != std::string::npos);
+    CHECK(
+        rig.read(TopicStart::after(told[0].substr(at, told[0].find(' ', at) - at)), false) == Lines{"kept"});
+}
+
+TEST_CASE("topic: no flush vouches for messages that a restore has removed") {
+    for (const bool is_copy_hot : {false, true}) {
+        TopicRig rig;
+        const auto writer = rig.open_writer();
+        rig.send(*writer, "saved");
+        rig.flush(*writer);
+        is_copy_hot ? rig.run(seconds(1)) : rig.stop();
+        const TopicRig::Files copy = rig.back_up();
+        is_copy_hot ? void() : rig.start();
+        rig.send(*writer, "lost");
+        rig.flush(*writer);
+        rig.stop();
+        rig.restore(copy);
+        rig.start();
+        rig.run(seconds(2));
+        Result<bool> is_durable = false;
+        CHECK(rig.run_until([&] { return !(is_durable = writer->poll_flush()) || *is_durable; }));
+        CHECK_FALSE(is_durable.has_value());
+    }
 }
 
 TEST_CASE("topic: a cursor of a history that a restore has replaced is refused") {
@@ -267,9 +330,7 @@ TEST_CASE("topic: two writers are read whole after the clock was ahead") {
     rig.clock().set_wall(seconds(-3600));
     send_for_a_while("stepping");
     send_for_a_while("after");
-    Lines told = rig.read();
-    CHECK(std::erase(told, "guest") == 1);
-    CHECK(told == Lines{"before", "between", "still ahead", "stepping", "after"});
+    CHECK(rig.read() == Lines{"before", "guest", "between", "still ahead", "stepping", "after"});
 }
 
 TEST_CASE("topic: a publisher whose ids are 0 does not hide an outage") {

@@ -129,12 +129,14 @@ class Connection:
         return ValueError(f'this {self.what} is closed: open another one')
 
     def release(self) -> None:
-        """Closes at once. Any thread may call it, any number of times."""
+        """Closes it. Any thread may call it, any number of times."""
         self.is_closed = True
-        self._close(self.handle)
-        if self._owns_client:
-            _native.client_close(self.client)
-        _open.discard(self)
+        try:
+            self._close(self.handle)
+        finally:
+            if self._owns_client:
+                _native.client_close(self.client)
+            _open.discard(self)
 
     def close_at_exit(self) -> None:
         self.release()

@@ -75,9 +75,9 @@ class _Stream:
 
     def close(self) -> None:
         """Any thread may call it, any number of times. The interpreter's exit calls it too."""
-        self._connection.release()
         if self._group:
             self._group._remove(self)
+        self._connection.release()
 
     def __enter__(self) -> Self:
         return self
@@ -114,12 +114,15 @@ class Publication(_Offering):
 
 
 class TopicWriter(_Offering):
-    """Writes to a topic, and only while its archive records it. `archive` is the control channel of a remote archive."""
+    """Writes to a topic, and only while its archive records it. `archive` is the control channel of a remote archive.
+
+    close() waits until all that was offered is durable. After 5 s without progress, it raises Error.
+    """
 
     def __init__(self, topic: str, *, archive: str | None = None, credentials_file: Path | None = None, dir: Path | None = None,
                  connect_timeout: float | None = None, group: 'StreamGroup | None' = None) -> None:
         given = options(topic=topic, archive=archive, credentials_file=credentials_file)
-        super().__init__('topic writer', lambda client: _native.topic_writer_open(client, given), _native.publication_close,
+        super().__init__('topic writer', lambda client: _native.topic_writer_open(client, given), _native.topic_writer_close,
                          dir, connect_timeout, group)
 
     def flush(self, timeout: float | None = TIMEOUT) -> int:
@@ -202,6 +205,7 @@ class Subscription(_Receiving):
 class TopicReader(_Receiving):
     """Reads a topic from `start`: "beginning", "now", a datetime or a text such as "2026-01-31T12:34:56Z", or a cursor.
 
+    Without `on_gap`, a certain loss raises EndedError, which names the cursor from which to go on.
     With `live`, it joins the publishers' own stream once it has caught up. See TopicWriter and Subscription for the rest.
     """
 
@@ -212,7 +216,7 @@ class TopicReader(_Receiving):
                  dir: Path | None = None, connect_timeout: float | None = None, group: 'StreamGroup | None' = None) -> None:
         if isinstance(start, datetime.datetime):
             start = start.astimezone(datetime.UTC).isoformat()
-        given = options(topic=topic, live=live, archive=archive, credentials_file=credentials_file)
+        given = options(topic=topic, live=live, archive=archive, credentials_file=credentials_file, end_at_loss=not on_gap)
         given += options(**{'from': start or None})
         self._listen(on_gap, on_publisher)
         super().__init__('topic reader', lambda client: _native.topic_reader_open(client, given), _native.subscription_close,
@@ -323,5 +327,6 @@ class StreamGroup(_Stream):
 
     def close(self) -> None:
         super().close()
-        for stream in list(self._streams):
-            stream.close()
+        with contextlib.ExitStack() as closing:  # It goes on after a writer's error.
+            for stream in list(self._streams):
+                closing.callback(stream.close)

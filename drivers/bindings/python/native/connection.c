@@ -218,6 +218,14 @@ static PyObject* topic_writer_flush(PyObject* Py_UNUSED(module), PyObject* handl
     return position_or_wait(status, position);
 }
 
+static PyObject* topic_writer_close(PyObject* Py_UNUSED(module), PyObject* handle) {
+    fulmar_publication* writer = PyLong_AsVoidPtr(handle);
+    PyThreadState* thread = PyEval_SaveThread();
+    const fulmar_status status = fulmar_topic_writer_close(writer);
+    PyEval_RestoreThread(thread);
+    return status == FULMAR_OK ? Py_NewRef(Py_None) : raise_status(status);
+}
+
 static PyObject* topic_reader_cursor(PyObject* Py_UNUSED(module), PyObject* const* args, Py_ssize_t count) {
     uint64_t entries = 0;
     if (!has_arguments("cursor", count, 2) || !to_unsigned(args[1], "the count", SIZE_MAX, &entries)) {
@@ -264,6 +272,7 @@ PyMethodDef connection_functions[] = {
     {"subscription_poll", subscription_poll, METH_O, NULL},
     {"topic_writer_open", FAST(topic_writer_open), NULL},
     {"topic_writer_flush", topic_writer_flush, METH_O, NULL},
+    {"topic_writer_close", topic_writer_close, METH_O, NULL},
     {"topic_reader_open", FAST(topic_reader_open), NULL},
     {"topic_reader_cursor", FAST(topic_reader_cursor), NULL},
     {0},

@@ -33,6 +33,12 @@ impl Options {
         self.0.insert(name, option);
     }
 
+    pub fn set_default(&mut self, name: &'static str, value: &str) {
+        if !self.0.contains_key(name) {
+            self.set(name, value);
+        }
+    }
+
     pub fn with_texts<T>(&self, call: impl FnOnce(Texts) -> Result<T>) -> Result<T> {
         with_texts(self.0.values(), |texts, _| call(texts))
     }

@@ -10,7 +10,7 @@ use std::time::Duration;
 /// Writes to a stream or a raw channel. [`Client::publish`] opens it.
 #[derive(Debug)]
 pub struct Publication {
-    handle: Owned,
+    pub(crate) handle: Owned,
     client: Client,
 }
 

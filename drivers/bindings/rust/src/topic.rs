@@ -32,6 +32,9 @@ impl Topic<'_> {
         fn credentials_file(file: impl AsRef<Path>) => "credentials-file" = file.as_ref();
         /// Has a reader join the publishers' own stream after it has caught up.
         fn live() => "live" = "true";
+        /// Has a reader deliver a certain loss as an [`Event::Gap`], and go on. Without this, its poll fails there, and the
+        /// error names the cursor from which to go on.
+        fn handle_gaps() => "end-at-loss" = "false";
     }
 
     /// Opens the topic for writing, and waits for its archive.
@@ -48,6 +51,7 @@ impl Topic<'_> {
     /// `start` is `beginning`, `now`, a time such as `2026-01-31T12:34:56Z`, or a [`TopicReader::cursor`].
     pub fn reader(mut self, start: &str) -> Result<TopicReader> {
         self.options.set("from", start);
+        self.options.set_default("end-at-loss", "true");
         self.options.with_texts(|options| {
             // SAFETY: the library copies the options.
             let open = |opened: &mut _| unsafe { ffi::fulmar_topic_reader_open(self.client.raw(), options, opened) };
@@ -57,6 +61,8 @@ impl Topic<'_> {
 }
 
 /// Writes to a topic, and only while its archive records it.
+///
+/// Dropping it waits as [`TopicWriter::close`] does, and prints that call's error on standard error.
 #[derive(Debug)]
 pub struct TopicWriter(Publication);
 
@@ -81,6 +87,12 @@ impl TopicWriter {
             let status = unsafe { ffi::fulmar_topic_writer_flush(handle, &mut position) };
             Offer::of(status, position)
         })
+    }
+
+    /// Waits until all that was written is durable. After 5 s without progress it fails, and says what may be lost.
+    pub fn close(self) -> Result<()> {
+        // SAFETY: the library checks the handle, also when the drop closes it again.
+        check(unsafe { ffi::fulmar_topic_writer_close(self.0.handle.raw) })
     }
 }
 

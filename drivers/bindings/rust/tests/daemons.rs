@@ -75,6 +75,7 @@ fn a_topic_is_read_again_from_the_cursor_after_each_message() {
     let mut writer = client.topic("t").writer().unwrap();
     let positions = ["a", "b", "c"].map(|text| writer.send(text, PATIENCE).unwrap());
     assert_eq!(writer.flush(PATIENCE).unwrap(), positions[2]);
+    writer.close().unwrap();
     let mut start = String::from("beginning");
     for text in ["a", "b", "c"] {
         let mut reader = client.topic("t").reader(&start).unwrap();
@@ -82,6 +83,15 @@ fn a_topic_is_read_again_from_the_cursor_after_each_message() {
         start = reader.cursor().unwrap();
     }
     assert_eq!(client.topic("t").live().reader("sometime").unwrap_err().kind(), ErrorKind::Invalid);
+
+    let deadline = Instant::now() + PATIENCE;
+    while !Command::new(var("FULMAR").unwrap()).args(["archive", "purge", "0"]).output().unwrap().status.success() {
+        assert!(Instant::now() < deadline, "the run is not purged");
+    }
+    let mut reader = client.topic("t").reader("2001-01-01T00:00:00Z").unwrap();
+    assert!(reader.poll(PATIENCE).err().unwrap().to_string().contains("cursor t2-"));
+    let mut reader = client.topic("t").handle_gaps().reader("2001-01-01T00:00:00Z").unwrap();
+    assert!(matches!(reader.poll(PATIENCE).unwrap().next(), Some(Event::Gap(gap)) if gap.cause == GapCause::Purged));
 }
 
 /// Answers with the request, unless that is `silence`. It reports some callbacks, and panics in one.

@@ -52,7 +52,7 @@ public sealed class Publication implements AutoCloseable permits TopicWriter {
     }
 
     @Override
-    public final void close() {
+    public void close() {
         Native.publicationClose(handle);
         transport.forget(this);
     }

@@ -24,7 +24,7 @@ public sealed class Subscription implements AutoCloseable permits TopicReader {
     private final Transport transport;
     private final Records records = new Records();
     private final Consumer<Message> onMessage;
-    private Consumer<Gap> onGap = gap -> Traffic.warn(gap.text());
+    private Consumer<Gap> onGap = this::onUnhandled;
     private Consumer<PublisherChange> onPublisher = change -> {};
     private Message message = Message.ring();
     private volatile boolean isClosed;
@@ -35,7 +35,7 @@ public sealed class Subscription implements AutoCloseable permits TopicReader {
         this.onMessage = onMessage;
     }
 
-    /** Without this handler, a gap is a warning of the logger {@code fulmar}. */
+    /** Without this handler, a gap is a warning of the logger {@code fulmar}, but a topic's certain loss is an error. */
     public final void onGap(Consumer<Gap> handler) {
         onGap = handler;
     }
@@ -99,6 +99,10 @@ public sealed class Subscription implements AutoCloseable permits TopicReader {
         } finally {
             message.isValid = false;
         }
+    }
+
+    void onUnhandled(Gap gap) {
+        Traffic.warn(gap.text());
     }
 
     /** Runs before the native object goes. */

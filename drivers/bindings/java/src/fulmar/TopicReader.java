@@ -2,7 +2,10 @@ package fulmar;
 
 import java.util.function.Consumer;
 
-/** Reads a topic. It connects again after its archive's restart. */
+/**
+ * Reads a topic. It connects again after its archive's restart. Without {@link #onGap}, a certain loss closes it, and
+ * the poll throws a {@link FulmarException} that names the cursor from which to go on.
+ */
 public final class TopicReader extends Subscription {
     private String last;
     private int handledAtClose;
@@ -20,6 +23,18 @@ public final class TopicReader extends Subscription {
             throw new IllegalStateException("the topic reader was closed before this message: do not store its effects");
         }
         return last != null ? last : Native.text(Native.topicCursor(handle, handled));
+    }
+
+    @Override
+    void onUnhandled(Gap gap) {
+        if (gap.length() == 0 && !gap.cause().equals("PURGED")) {
+            super.onUnhandled(gap);
+            return;
+        }
+        handled--; // The cursor stays before the gap.
+        close();
+        throw new FulmarException(
+                gap.text() + " or handle gaps: see \"A topic's reader ends at a loss\" in CHANGELOG.md", "REFUSED");
     }
 
     @Override

@@ -23,4 +23,15 @@ public final class TopicWriter extends Publication {
     public long flush() throws InterruptedException, TimeoutException {
         return flush(Transport.TIMEOUT);
     }
+
+    /**
+     * Waits until all that was written is durable, and closes the writer in any case.
+     *
+     * @throws FulmarException after 5 s without progress, with a text that says what may be lost
+     */
+    @Override
+    public void close() {
+        transport.forget(this);
+        Native.topicWriterClose(handle);
+    }
 }

@@ -102,12 +102,26 @@ public final class Transport implements AutoCloseable {
         }
     }
 
-    /** Closes all that it has opened. Any thread may call it. */
+    /** Closes all that it has opened. Any thread may call it. It throws as {@link TopicWriter#close} does. */
     @Override
     public void close() {
         Native.clientClose(client);
         subscriptions.forEach(Subscription::close);
-        publications.forEach(Publication::close);
+        FulmarException first = null;
+        for (Publication publication : publications) {
+            try {
+                publication.close();
+            } catch (FulmarException left) {
+                if (first == null) {
+                    first = left;
+                } else {
+                    first.addSuppressed(left);
+                }
+            }
+        }
+        if (first != null) {
+            throw first;
+        }
     }
 
     long await(LongSupplier attempt, Duration timeout, String failure) throws InterruptedException, TimeoutException {
