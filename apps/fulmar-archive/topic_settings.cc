@@ -110,8 +110,7 @@ void add_topics(config::SettingTable& table, drivers::ArchiveOptions& options) {
         "With encrypted links, the least role that may write to topics: reader, gateway, operator or member. "
         "Members always may. Unless it is set, readers may too");
     table.add({"require-checksums"}, options.server.requires_checksums, config::Switch{},
-        "A topic's readers get a gap where a .crc file is lost. Otherwise they get those messages unchecked, and "
-        "the archive reports the recording as damaged");
+        "A topic's readers get a gap where a .crc file is lost. Otherwise they get those messages unchecked");
 }
 
 }  // namespace fulmar::archived

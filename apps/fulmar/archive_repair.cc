@@ -236,6 +236,11 @@ Result<Outcome> repair(const RepairOptions& options) {
             FULMAR_TRY_VOID(repair_segment(storage, other, options, copy, bytes, file.base, outcome));
         }
     }
+    for (Damage& damage : outcome.remaining) {
+        damage.why = options.copy_dir == options.dir && !options.copy_id
+                         ? "new checksums cannot repair that: give --copy DIR"
+                         : damage.why;
+    }
     return outcome;
 }
 
@@ -270,15 +275,27 @@ Run add_archive_repair(CLI::App& archive) {
     auto* verb = archive.add_subcommand("repair", "repair a damaged recording from another copy of it");
     add_archive_directory(*verb, options->dir, options->json);
     verb->add_option("ID", options->id, "recording")->required()->check(drivers::non_negative());
-    verb->add_option("--copy", options->copy_dir, "another archive's directory that has a copy")->required();
+    auto* copy = verb->add_option("--copy", options->copy_dir, "another archive's directory that has a copy");
+    auto* trusts = verb->add_flag("--new-checksums",
+                           "without a copy: trust the data whose checksums are lost, and write new ones")
+                       ->excludes(copy);
     verb->add_option("--copy-id", options->copy_id, "the recording's id in that archive [the same]")
+        ->needs(copy)
         ->check(drivers::non_negative());
     verb->add_flag("--record-checksum", options->checksum_frames, "frames carry Aeron's checksum");
     verb->footer(
         "No archive may run on the directory. A block is replaced only by one that matches its checksum.\n"
         "A missing segment is rebuilt if the copy matches the segment's checksums or its own.\n"
         "Exit status 1 when something remains damaged.");
-    return [options] { return run(*options); };
+    return [options, copy, trusts] {
+        if (copy->count() + trusts->count() == 0) {
+            return report(
+                "archive repair", {ErrorCode::kGeneric, "give --copy DIR, or --new-checksums"}, kExitUsage);
+        }
+        // A recording that is its own copy confirms all frames without a checksum, and repairs nothing else.
+        options->copy_dir = trusts->count() > 0 ? options->dir : options->copy_dir;
+        return run(*options);
+    };
 }
 
 }  // namespace fulmar::cli

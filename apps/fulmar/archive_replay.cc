@@ -105,18 +105,20 @@ Status check_end(ArchiveSession& session, const ReplayOptions& options, const Re
 struct Printed {
     std::int64_t messages = 0;
     std::int64_t position = kNullPosition;  ///< behind the last one; kNullPosition: the replay has not begun
+    std::int64_t lost = 0;                  ///< units: datagrams
 };
 
 /// errors: the replay did not come, or ended early.
 Status print_all(ArchiveSession& session, const ReplayOptions& options, Printed& printed) {
     const auto end = std::make_shared<ReplayEnd>();
     SubscriptionHandlers handlers;
-    handlers.on_available_image = [](Image& image) {
+    // Gaps come only inside this function's polls.
+    handlers.on_available_image = [&printed](Image& image) {
         image.expect_overruns();
-        image.on_gap([](const Gap& gap) {
-            fmt::print(stderr,
-                "fulmar archive replay: {} datagrams are missing at position {}, because the archive was a whole term behind its feed\n",
-                gap.datagrams(), gap.position);
+        image.on_gap([&printed](const Gap& gap) {
+            printed.lost += gap.datagrams();
+            fmt::print(
+                stderr, "fulmar archive replay: at position {}, the archive's {}\n", gap.position, gap.text);
         });
     };
     handlers.on_unavailable_image = [end](Image& image) { end->tell(image); };
@@ -166,9 +168,13 @@ Status print(ArchiveSession& session, const ReplayOptions& options) {
     Status done = print_all(session, options, printed);
     if (done) {
         if (options.common.json) {
-            print_json({{"messages", printed.messages}, {"pass", true}});
+            print_json({{"messages", printed.messages}, {"pass", printed.lost == 0}});
         }
-        return done;
+        return printed.lost == 0
+                   ? done
+                   : fail(ErrorCode::kGeneric,
+                         fmt::format(
+                             "recording {} lacks datagrams, and each gap above says why", options.id));
     }
     if (printed.position == kNullPosition) {
         return done;

@@ -18,8 +18,8 @@ namespace {
 
 std::string_view kind_of_loss(const layout::LossRecord& record) {
     namespace mark = layout::loss_mark;
-    for (const auto& [ending, kind] :
-        {std::pair{mark::kForGood, "for_good"}, {mark::kSilence, "silence"}, {mark::kSkipped, "skipped"}}) {
+    for (const auto& [ending, kind] : {std::pair{mark::kForGood, "for_good"}, {mark::kSilence, "silence"},
+             {mark::kSkipped, "skipped"}, {mark::kRaw, "raw"}}) {
         if (record.source.ends_with(ending)) {
             return kind;
         }
@@ -32,6 +32,9 @@ void print_loss_summary(const std::multiset<std::string_view>& kinds) {
         base::count_text(kinds.count("on_the_way"), "stream"));
     if (const std::size_t count = kinds.count("for_good") + kinds.count("skipped"); count > 0) {
         fmt::print("{} lost data that was not sent again\n", base::count_text(count, "stream"));
+    }
+    if (const std::size_t count = kinds.count("raw"); count > 0) {
+        fmt::print("{} had gaps\n", base::count_text(count, "raw subscription"));
     }
     if (const std::size_t count = kinds.count("silence"); count > 0) {
         fmt::print("{} timed out, so the last messages may be missing\n", base::count_text(count, "stream"));
@@ -48,13 +51,15 @@ int list_losses(const Common& common) {
     std::multiset<std::string_view> kinds;
     while (cursor.next(record)) {
         const std::string_view kind = kind_of_loss(record);
+        const bool is_raw = kind == "raw";
         kinds.insert(kind);
         if (common.json) {
             const nlohmann::ordered_json line{{"count", record.observation_count},
-                {"bytes_lost", record.total_bytes_lost}, {"first_ms", record.first_observation_ms},
-                {"last_ms", record.last_observation_ms}, {"session_id", record.session_id},
-                {"stream_id", record.stream_id}, {"channel", record.channel}, {"source", record.source},
-                {"kind", kind}};
+                {"bytes_lost", is_raw ? 0 : record.total_bytes_lost},
+                {"datagrams_lost", is_raw ? record.total_bytes_lost : 0},
+                {"first_ms", record.first_observation_ms}, {"last_ms", record.last_observation_ms},
+                {"session_id", record.session_id}, {"stream_id", record.stream_id},
+                {"channel", record.channel}, {"source", record.source}, {"kind", kind}};
             print_json(line);
         } else if (kind == "silence") {
             fmt::print("stream {} from {}: {}, first {}, last {}\n  {}\n", record.stream_id,
@@ -62,9 +67,9 @@ int list_losses(const Common& common) {
                 time_text(record.first_observation_ms), time_text(record.last_observation_ms),
                 base::printable(record.channel));
         } else {
-            fmt::print("session {} stream {} from {}: {} B in {} losses, first {}, last {}\n  {}\n",
+            fmt::print("session {} stream {} from {}: {} {} in {} losses, first {}, last {}\n  {}\n",
                 record.session_id, record.stream_id, base::printable(record.source), record.total_bytes_lost,
-                record.observation_count, time_text(record.first_observation_ms),
+                is_raw ? "datagrams" : "B", record.observation_count, time_text(record.first_observation_ms),
                 time_text(record.last_observation_ms), base::printable(record.channel));
         }
     }

@@ -1,10 +1,10 @@
 // fulmar pub and sub: the messages of a stream, by hand.
 #include <fmt/format.h>
-#include <iostream>
 #include <memory>
 #include <nlohmann/json.hpp>
 #include <string>
 
+#include "apps/fulmar/line_input.h"
 #include "apps/fulmar/message_text.h"
 #include "apps/fulmar/stream_options.h"
 #include "apps/fulmar/topic_verbs.h"
@@ -58,29 +58,30 @@ Status send_one(const PubOptions& options, ExclusivePublication& publication, st
     }
 }
 
-/// Sends what was asked for; `sent` counts also when it fails half way.
+/// Returns each message that was asked for, and then nothing.
+NextMessage messages_of(const PubOptions& options) {
+    if (options.from_stdin) {
+        return [input = LineInput()]() mutable { return input.next(); };
+    }
+    return [&options, left = std::max<std::int64_t>(1, options.count)]() mutable {
+        return !stop_requested() && left-- > 0 ? std::optional<std::string_view>(options.message)
+                                               : std::nullopt;
+    };
+}
+
+/// `sent` counts also when it fails half way.
 Status send_all(const PubOptions& options, ExclusivePublication& publication, std::int64_t& sent) {
-    if (!options.from_stdin) {
-        const std::int64_t count = std::max<std::int64_t>(1, options.count);
-        for (; sent < count && !stop_requested(); ++sent) {
-            FULMAR_TRY_VOID(send_one(options, publication, options.message));
+    for (const NextMessage next = messages_of(options);; ++sent) {
+        FULMAR_TRY(message, next());
+        if (!message) {
+            return Done{};
         }
-        return Done{};
+        FULMAR_TRY_VOID(send_one(options, publication, *message));
     }
-    for (std::string line; !stop_requested() && std::getline(std::cin, line); ++sent) {
-        FULMAR_TRY_VOID(send_one(options, publication, line));
-    }
-    return Done{};
 }
 
 int run_topic_pub(const PubOptions& options) {
-    std::string line = options.message;
-    std::int64_t left = std::max<std::int64_t>(1, options.count);
-    const Status done = publish_topic(options.server(), options.topic.name, [&] {
-        const bool has_more =
-            !stop_requested() && (options.from_stdin ? !std::getline(std::cin, line).fail() : left-- > 0);
-        return has_more ? std::optional<std::string_view>(line) : std::nullopt;
-    });
+    const Status done = publish_topic(options.server(), options.topic.name, messages_of(options));
     return done ? kExitPass : report("pub", done.error());
 }
 
@@ -123,8 +124,13 @@ int run_sub(const StreamOptions& options) {
     if (!client) {
         return report("sub", client.error());
     }
-    const auto events = std::make_shared<drivers::StreamEvents>(
-        StreamHandlers{}, [](const Error& gap) { fmt::print(stderr, "fulmar sub: {}\n", gap.message); });
+    bool has_lost = false;
+    const auto warn = [](const Error& gap) { fmt::print(stderr, "fulmar sub: {}\n", gap.message); };
+    const auto on_gap = [&](const Gap& gap) {
+        has_lost = has_lost || gap.datagrams() > 0;
+        warn({ErrorCode::kGeneric, gap.text});
+    };
+    const auto events = std::make_shared<drivers::StreamEvents>(StreamHandlers{on_gap}, warn);
     auto subscription =
         (*client)->add_subscription(options.channel, options.stream, events->image_handlers());
     if (!subscription) {
@@ -143,6 +149,7 @@ int run_sub(const StreamOptions& options) {
     });
     Waiter waiter(**client);
     while (wants_more() && !stop_requested() && std::ferror(stdout) == 0) {
+        events->deliver();
         if ((*subscription)->poll(assembler, kFragmentLimit) > 0) {
             continue;
         }
@@ -153,7 +160,8 @@ int run_sub(const StreamOptions& options) {
             break;
         }
     }
-    return kExitPass;
+    events->deliver();
+    return has_lost ? kExitFailed : kExitPass;
 }
 
 }  // namespace

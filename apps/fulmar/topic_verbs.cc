@@ -93,8 +93,7 @@ Status print_topic(const ArchiveServer& server, const TopicReadOptions& options,
     return Done{};
 }
 
-Status publish_topic(const ArchiveServer& server, const std::string& name,
-    const std::function<std::optional<std::string_view>()>& next) {
+Status publish_topic(const ArchiveServer& server, const std::string& name, const NextMessage& next) {
     FULMAR_TRY(options, topic_options(server, "pub"));
     FULMAR_TRY(client, connect(server.common, "pub"));
     std::unique_ptr<TopicWriter> writer;
@@ -106,7 +105,12 @@ Status publish_topic(const ArchiveServer& server, const std::string& name,
         await_topic(waiter, *writer, server.timeout_s, [&] { return writer->poll(), writer->is_ready(); }));
     std::int64_t sent = 0;
     Status done = Done{};
-    for (std::optional<std::string_view> message; done && (message = next()); sent += done ? 1 : 0) {
+    const auto take = [&] {
+        const auto taken = next();
+        done = taken ? done : Unexpected{taken.error()};
+        return taken ? *taken : std::nullopt;
+    };
+    for (std::optional<std::string_view> message; done && (message = take()); sent += done ? 1 : 0) {
         OfferResult result(0);
         done = await_topic(waiter, *writer, server.timeout_s, [&] {
             result = writer->offer(std::as_bytes(std::span(*message)));

@@ -25,9 +25,11 @@ struct TopicReadOptions {
 [[nodiscard]] Status print_topic(
     const ArchiveServer& server, const TopicReadOptions& options, std::string_view verb);
 
+using NextMessage = std::function<Result<std::optional<std::string_view>>()>;
+
 /// Sends messages until `next` has no more, and waits until they are durable. It prints the outcome.
-[[nodiscard]] Status publish_topic(const ArchiveServer& server, const std::string& name,
-    const std::function<std::optional<std::string_view>()>& next);
+[[nodiscard]] Status publish_topic(
+    const ArchiveServer& server, const std::string& name, const NextMessage& next);
 
 void print_topics(const std::vector<TopicSummary>& topics, bool json);
 

@@ -142,9 +142,17 @@ int run(drivers::DriverSettings settings, const watch::HttpOptions& http, const 
     const char* why = is_polled ? poll_until_end(**driver, idle, signal_fd, supervisor, directory)
                                 : wait_for_end(signal_fd, **driver, supervisor, directory);
     supervisor.tell_ending();
+    // A client that ends the driver does so as in Aeron, and has no exit status to look at.
+    const std::int64_t left =
+        (*driver)->terminate_requested() || directory.is_abandoned() ? 0 : drivers::drain_daemon(**driver);
     (*driver)->close();
     if (directory.is_abandoned()) {
         return report(directory.error(), kExitFailed);
+    }
+    if (left > 0) {
+        return report({ErrorCode::kGeneric, drivers::undelivered_text(left) +
+                                                "; see \"A close reports what is left\" in CHANGELOG.md"},
+            kExitFailed);
     }
     drivers::print_line(std::string("ended: ") + why);
     return 0;

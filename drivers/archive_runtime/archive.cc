@@ -22,8 +22,8 @@
 #include "drivers/archive_runtime/directory_lock.h"
 #include "drivers/archive_runtime/directory_watch.h"
 #include "drivers/archive_runtime/error_file.h"
-#include "drivers/archive_runtime/mark_heartbeat.h"
 #include "drivers/archive_runtime/mark_link.h"
+#include "drivers/archive_runtime/mark_updater.h"
 #include "drivers/archive_runtime/shared_credentials.h"
 #include "drivers/client_runtime/polling_thread.h"
 #include "drivers/driver_runtime/agent_runner.h"
@@ -140,7 +140,7 @@ class RunningArchive final : public Archive {
     std::optional<DirectoryLock> lock_;
     std::optional<DirectoryWatch> watch_;
     std::unique_ptr<archive::MarkFile> mark_;
-    std::optional<MarkHeartbeat> heartbeat_;
+    std::optional<MarkUpdater> mark_updater_;
     Instant next_touch_;
     std::unique_ptr<MediaDriver> driver_;
     std::unique_ptr<ErrorFile> errors_;
@@ -304,11 +304,11 @@ Status RunningArchive::open_mark() {
     FULMAR_TRY(mark, archive::MarkFile::create(directory, options_.server, mark_owner(), memory_, clock_));
     mark_ = std::move(mark);
     if (const std::string path = directory + "/" + archive::kMarkFileName;
-        !heartbeat_.emplace(path).is_open()) {
+        !mark_updater_.emplace(path).is_open()) {
         return fail(
             ErrorCode::kGeneric, "cannot open " + path + ": " + std::generic_category().message(errno));
     }
-    heartbeat_->beat(clock_.epoch_ms());  // Its thread starts here, before any thread is pinned.
+    mark_updater_->beat(clock_.epoch_ms());  // Its thread starts here, before any thread is pinned.
     return write_mark_link(options_.archive_dir, directory);
 }
 
@@ -554,7 +554,7 @@ bool RunningArchive::touch_mark(Instant now) {
         return false;
     }
     next_touch_ = now + port::kHeartbeatInterval;
-    heartbeat_->beat(clock_.epoch_ms());
+    mark_updater_->beat(clock_.epoch_ms());
     return true;
 }
 
@@ -604,7 +604,7 @@ void RunningArchive::on_error(const Error& error) {
         errors_->record(error, clock_.epoch_ms());
     }
     // Each distinct error gets one line, so that a client that repeats it cannot fill a terminal.
-    if ((mark_ == nullptr || mark_->record(error, clock_.epoch_ms())) && listener_) {
+    if ((!mark_updater_ || mark_updater_->record(error, clock_.epoch_ms())) && listener_) {
         listener_(error);
     }
 }
@@ -635,7 +635,7 @@ void RunningArchive::close() {
     if (driver_ != nullptr) {
         driver_->close();
     }
-    heartbeat_.reset();
+    mark_updater_.reset();
     mark_.reset();
     watch_.reset();
     lock_.reset();

@@ -166,7 +166,10 @@ class Transport::Core : Round {
                                           : ": give the channel a term-length of at least eight messages")});
         } else if (result.is_not_connected() && !std::exchange(has_told_absence_, true)) {
             tell_({ErrorCode::kGeneric,
-                stream() + " has no subscriber, or too few: check that one runs, polls, and can be reached"});
+                stream() +
+                    (publication.is_raw()
+                            ? " has stopped at a damaged frame: publish it again"
+                            : " has no subscriber, or too few: check that one runs, polls, and can be reached")});
         }
     }
 
@@ -192,11 +195,13 @@ Transport::Reader::Reader(std::unique_ptr<Subscription> stream)
       assembler([this](std::span<const std::byte> message, const Header& header) {
           whole = message;
           whole_header = header;
+          return ControlledAction::kAbort;  // The assembler keeps the message, since the handler may yet
+                                            // throw.
       }) {}
 
 bool Transport::Reader::assemble(std::span<const std::byte> fragment, const Header& header) {
     whole_header.reset();
-    assembler(fragment, header);
+    (void)assembler(fragment, header);
     return whole_header.has_value();
 }
 

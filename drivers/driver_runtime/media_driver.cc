@@ -1,6 +1,7 @@
 #include "drivers/driver_runtime/media_driver.h"
 
 #include <atomic>
+#include <cstdio>
 #include <filesystem>
 #include <new>
 #include <optional>
@@ -47,6 +48,11 @@ class CallbackListener final : public agent::ErrorListener {
         if (callback_) {
             callback_(Error{code, std::string(text)});
         }
+    }
+    /// The error log ends with the driver.
+    void tell_user(const std::string& text) {
+        callback_ ? on_new_error(ErrorCode::kGeneric, text)
+                  : (void)std::fputs(("fulmar: " + text + "\n").c_str(), stderr);
     }
 
   private:
@@ -99,6 +105,7 @@ class RunningDriver final : public MediaDriver {
     }
     std::int64_t drain() override;
     void close() override;
+    [[nodiscard]] std::int64_t abandoned() const { return left_ ? left_->abandoned : 0; }
     void drain_at_close() { drains_at_close_ = true; }
     [[nodiscard]] const std::vector<port::PacketPort*>& ports() const { return ports_.ports; }
     [[nodiscard]] bool agents_have_polled();
@@ -152,9 +159,9 @@ class RunningDriver final : public MediaDriver {
     const bool has_resource_thread_;  // beside the caller's
     bool inline_ = true;
     bool drains_at_close_ = false;
-    std::optional<std::int64_t> left_;     // by drain()
-    agent::DriverCore* polled_ = nullptr;  // an inline core, from its first poll until close()
-    int polled_at_depth_ = -1;             // A forked child has a first poll of its own.
+    std::optional<transport::Backlog> left_;  // by drain()
+    agent::DriverCore* polled_ = nullptr;     // an inline core, from its first poll until close()
+    int polled_at_depth_ = -1;                // A forked child has a first poll of its own.
 };
 
 Status RunningDriver::start(DriverSettings settings) {
@@ -378,7 +385,7 @@ std::int64_t RunningDriver::drain() {
         (void)(ports_.has_devices && hardware()->adopt_data_thread());
         left_ = drain_driver(*core_, clock_);
     }
-    return left_.value_or(0);
+    return left_ ? left_->bytes : 0;
 }
 
 void RunningDriver::close() {
@@ -386,7 +393,7 @@ void RunningDriver::close() {
         return;
     }
     if (const std::int64_t left = std::exchange(drains_at_close_, false) ? drain() : 0; left > 0) {
-        listener_.on_new_error(ErrorCode::kGeneric, undelivered_text(left));
+        listener_.tell_user(undelivered_text(left));
     }
     stop_threads();
     if (sealed_ != nullptr) {
@@ -442,6 +449,11 @@ std::int64_t port_with(MediaDriver& driver, const port::IpAddress& address) {
     const auto& ports = static_cast<RunningDriver&>(driver).ports();
     const auto found = std::ranges::find(ports, address, [](const auto* each) { return each->address().ip; });
     return found == ports.end() ? -1 : found - ports.begin();
+}
+
+std::int64_t drain_daemon(MediaDriver& driver) {
+    const std::int64_t left = driver.drain();
+    return left - static_cast<RunningDriver&>(driver).abandoned();
 }
 
 bool agents_have_polled(MediaDriver& driver) {

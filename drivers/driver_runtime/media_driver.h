@@ -28,6 +28,9 @@ struct DriverCallbacks {
 /// their own that tell what has arrived, and must not wait for a peer that hangs.
 [[nodiscard]] Result<std::unique_ptr<MediaDriver>> start_driver(MediaDriverOptions options);
 
+/// As MediaDriver::drain(), but it does not count what earlier clients have left for receivers that are gone.
+[[nodiscard]] std::int64_t drain_daemon(MediaDriver& driver);
+
 /// Returns the line that reports what MediaDriver::drain() has left.
 [[nodiscard]] inline std::string undelivered_text(std::int64_t bytes) {
     return "the driver closes with " + std::to_string(bytes) +

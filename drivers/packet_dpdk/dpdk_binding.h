@@ -21,6 +21,7 @@ namespace fulmar::drivers {
 struct PortLosses {
     std::atomic<std::uint64_t> missed{0};
     std::atomic<std::uint64_t> too_long{0};
+    std::atomic<std::uint64_t> outages{0};
 };
 
 class DpdkBinding final : public port::Binding {
@@ -59,7 +60,8 @@ class DpdkBinding final : public port::Binding {
     [[nodiscard]] port::Endpoint local() const override { return local_; }
     [[nodiscard]] Losses losses() const override {
         return {port_losses->missed.load(std::memory_order_relaxed),
-            port_losses->too_long.load(std::memory_order_relaxed)};
+            port_losses->too_long.load(std::memory_order_relaxed),
+            port_losses->outages.load(std::memory_order_relaxed)};
     }
     [[nodiscard]] std::string describe() const override {
         const int usual = is_in_group() ? 1 : wire::kIpv4TtlDefault;

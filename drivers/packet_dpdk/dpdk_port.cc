@@ -307,6 +307,7 @@ void DpdkPort::add_state_counters(port::StatisticsList& out) const {
         is_gone = is_gone || each->is_gone();
     }
     out.add(types::kPortResets, "resets", resets);
+    losses_->outages.store(receiver_->outages(), std::memory_order_relaxed);
     if (has_router_) {
         out.add_level(types::kPortSendErrno, "send-errno", is_router_silent() ? EHOSTUNREACH : 0);
     }

@@ -137,6 +137,7 @@ void DpdkQueue::check_link(Instant now) {
             to_other_->tell_claim();
         }
     } else {
+        base::count(outages_, link_up_ ? 1 : 0);
         drop_waiting();
     }
     link_up_ = up;

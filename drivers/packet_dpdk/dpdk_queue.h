@@ -64,6 +64,8 @@ class DpdkQueue final : public port::PacketQueue {
     [[nodiscard]] const net::NetStats& net_stats() const { return stack_.stats(); }
     /// As of the last look, at most kLinkCheck old. threads: owner.
     [[nodiscard]] bool link_up() const { return link_up_; }
+    /// How often the link has gone down.  threads: any.
+    [[nodiscard]] std::uint64_t outages() const { return base::read_count(outages_); }
     /// It gets the frames that the device's callbacks would miss.
     void set_capture(FrameCapture& capture) { capture_ = &capture; }
 
@@ -155,6 +157,7 @@ class DpdkQueue final : public port::PacketQueue {
     bool thread_attached_ = false;
     bool pollable_ = false;  ///< the device is started, and a queue pair of it ours; false in a bond
     bool link_up_ = false;
+    std::uint64_t outages_ = 0;
     bool sends_by_other_ = false;
     bool rx_checked_by_device_;
     std::uint64_t tx_flags_ = 0;  ///< offload request on each packet

@@ -6,7 +6,9 @@
 #include <climits>
 #include <cstring>
 #include <linux/rtnetlink.h>
+#include <net/if.h>
 #include <span>
+#include <utility>
 #include <vector>
 
 namespace fulmar::drivers {
@@ -100,12 +102,19 @@ Routing::Routing() : changes_(AF_NETLINK, NETLINK_ROUTE) {
     (void)::bind(changes_.fd(), reinterpret_cast<const sockaddr*>(&groups), sizeof groups);
 }
 
-bool Routing::has_changed() const {
+bool Routing::has_changed(const std::function<void(int, bool)>& on_link) const {
+    struct {
+        nlmsghdr header;
+        ifinfomsg link;
+    } head{};
     int changes = 0;
-    char unread = 0;
     // ENOBUFS says that there were more changes than the socket holds.
-    while (changes < kChangesPerLook && (::recv(changes_.fd(), &unread, 1, 0) >= 0 || errno == ENOBUFS)) {
-        ++changes;
+    for (;
+         changes < kChangesPerLook && (::recv(changes_.fd(), &head, sizeof head, 0) >= 0 || errno == ENOBUFS);
+         ++changes) {
+        if (std::exchange(head.header.nlmsg_type, 0) == RTM_NEWLINK && on_link) {
+            on_link(head.link.ifi_index, (head.link.ifi_flags & IFF_RUNNING) != 0);
+        }
     }
     return changes > 0;
 }

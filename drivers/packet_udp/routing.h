@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <map>
 
 #include "drivers/packet_udp/socket.h"
@@ -33,8 +34,9 @@ class Routing {
 
     Routing();
 
-    /// Returns whether an interface, an address or a route has changed since the last call.
-    [[nodiscard]] bool has_changed() const;
+    /// Returns whether an interface, an address or a route has changed since the last call. `on_link`
+    /// hears each state that an interface has had meanwhile.
+    [[nodiscard]] bool has_changed(const std::function<void(int interface, bool is_up)>& on_link = {}) const;
     [[nodiscard]] const Unresolved& unresolved(Instant now);
     /// `source` may be the any-address.
     [[nodiscard]] static NextHop next_hop(const port::IpAddress& source, const port::IpAddress& destination);

@@ -70,7 +70,8 @@ void RxBurst::make_ready(std::size_t buffer) {
 
 void RxBurst::prepare(const UdpBinding& binding) const {
     const int on = 1;
-    if (joins_) {
+    // The kernel counts a joined message that it drops as one datagram.
+    if (joins_ && !binding.is_raw()) {
         // An older kernel refuses, and hands over each datagram by itself.
         (void)::setsockopt(binding.fd(), IPPROTO_UDP, UDP_GRO, &on, sizeof on);
     }
@@ -103,7 +104,7 @@ void RxBurst::add(Instant now, UdpBinding& binding, std::size_t buffer) {
         .bytes = static_cast<std::byte*>(vectors_[buffer].iov_base),
         .length = length,
         .datagram = length};
-    read_controls(now, headers_[buffer].msg_hdr, message);
+    const std::uint32_t drops = read_controls(now, headers_[buffer].msg_hdr, message);
     make_ready(buffer);
     const std::size_t datagram = message.datagram;
     binding.set_joined(datagram < length);
@@ -114,11 +115,14 @@ void RxBurst::add(Instant now, UdpBinding& binding, std::size_t buffer) {
         binding.count_too_long(packets);
         return;
     }
+    message.dropped = drops != 0 ? binding.count_drops(drops) : 0;
     message.packets = packets;
     packets_ += packets;
 }
 
-void RxBurst::read_controls(Instant now, msghdr& header, Message& message) {
+/// Returns the socket's total of drops when it queued the message. The kernel leaves a total of 0 out.
+std::uint32_t RxBurst::read_controls(Instant now, msghdr& header, Message& message) {
+    std::uint32_t drops = 0;
     for (cmsghdr* each = CMSG_FIRSTHDR(&header); each != nullptr; each = CMSG_NXTHDR(&header, each)) {
         if (each->cmsg_level == IPPROTO_UDP && each->cmsg_type == UDP_GRO) {
             if (const int length = control_value<int>(*each); length > 0) {
@@ -127,12 +131,18 @@ void RxBurst::read_controls(Instant now, msghdr& header, Message& message) {
         } else if (each->cmsg_level == SOL_SOCKET && each->cmsg_type == SCM_TIMESTAMPNS) {
             const auto stamp = control_value<timespec>(*each);
             message.received_at = seconds(stamp.tv_sec).ns + stamp.tv_nsec;
+        } else if (each->cmsg_level == SOL_SOCKET && each->cmsg_type == SO_RXQ_OVFL) {
+            drops = control_value<std::uint32_t>(*each);
         } else if (const port::IpAddress own = own_address_in(*each); !own.is_any() && !own.is_multicast()) {
             SocketPeer& peer = message.binding->peers().at(now, message.source);
             peer.own = own;
             peer.own_until = now + SocketPeer::kOwnAddressLife;
+            if (message.binding->is_raw()) {
+                message.binding->set_link(control_value<in_pktinfo>(*each).ipi_ifindex);
+            }
         }
     }
+    return drops;
 }
 
 std::size_t RxBurst::take(std::span<port::RxPacket> out) {
@@ -142,6 +152,12 @@ std::size_t RxBurst::take(std::span<port::RxPacket> out) {
             ++first_;
         }
         Message& message = messages_[first_];
+        if (message.dropped != 0) [[unlikely]] {
+            if (taken > 0) {
+                break;
+            }
+            message.binding->dropped += std::exchange(message.dropped, 0);
+        }
         const std::size_t length = std::min(message.length, message.datagram);
         out[taken] = {.bytes = message.bytes,
             .length = static_cast<std::uint32_t>(length),

@@ -32,7 +32,7 @@ class RxBurst {
     bool read(Instant now, UdpBinding& binding, std::size_t packets_wanted);
     /// Packets to hand out.
     [[nodiscard]] std::size_t size() const { return packets_; }
-    /// Hands out the oldest; returns how many.
+    /// Hands out the oldest; returns how many. A packet that follows a socket's drops begins a burst.
     [[nodiscard]] std::size_t take(std::span<port::RxPacket> out);
     /// The kernel's time for a packet that was handed out, or 0.  units: ns since 1970
     [[nodiscard]] static std::int64_t received_at(const port::RxPacket& packet) {
@@ -52,17 +52,18 @@ class RxBurst {
         std::size_t datagram = 0;  // length of each but the last
         std::size_t packets = 0;
         std::int64_t received_at = 0;
+        std::uint32_t dropped = 0;  // by its socket, just before it
     };
     union Control {
         cmsghdr header;
         std::array<std::byte,
-            CMSG_SPACE(sizeof(int)) + CMSG_SPACE(sizeof(timespec)) + CMSG_SPACE(sizeof(in6_pktinfo))>
+            2 * CMSG_SPACE(sizeof(int)) + CMSG_SPACE(sizeof(timespec)) + CMSG_SPACE(sizeof(in6_pktinfo))>
             bytes;
     };
 
     void make_ready(std::size_t buffer);
     void add(Instant now, UdpBinding& binding, std::size_t buffer);
-    static void read_controls(Instant now, msghdr& header, Message& message);
+    static std::uint32_t read_controls(Instant now, msghdr& header, Message& message);
 
     const std::size_t payload_max_;
     const bool joins_;  // buffers hold as much as one message can have

@@ -3,6 +3,7 @@
 #include <array>
 #include <cerrno>
 #include <linux/sock_diag.h>
+#include <poll.h>
 #include <string>
 #include <system_error>
 #include <utility>
@@ -64,7 +65,8 @@ bool set_options(const KernelSocket& socket, const port::BindRequest& request) {
     // The kernel clamps buffer lengths to net.core.[rw]mem_max without an error; who cares reads them back.
     return (ip.is_v4() || socket.set(IPPROTO_IPV6, IPV6_V6ONLY, 1)) &&
            set(SO_RCVBUF, request.rcvbuf_length) && set(SO_SNDBUF, request.sndbuf_length) &&
-           set(SO_TIMESTAMPNS, request.is_timed ? 1 : 0) && set_ip(IP_TOS, IPV6_TCLASS, request.tos) &&
+           set(SO_RXQ_OVFL, request.is_raw ? 1 : 0) && set(SO_TIMESTAMPNS, request.is_timed ? 1 : 0) &&
+           set_ip(IP_TOS, IPV6_TCLASS, request.tos) &&
            set_ip(IP_PKTINFO, IPV6_RECVPKTINFO, has_many_addresses ? 1 : 0) &&
            (ip.is_multicast() ? share_group(socket.fd(), ip)
                               : set_ip(IP_TTL, IPV6_UNICAST_HOPS, request.ttl));
@@ -154,20 +156,42 @@ bool UdpBinding::is_cut_on_way(Instant now, const port::Endpoint& destination) {
     return *peer.is_by_device;
 }
 
-port::Binding::Losses UdpBinding::losses() const {
+/// The total wraps around. A datagram that was queued during look_for_drops() may have an older one.
+std::uint32_t UdpBinding::count_drops(std::uint32_t total) {
+    return static_cast<std::int32_t>(total - drops_) > 0 ? total - std::exchange(drops_, total) : 0;
+}
+
+/// The socket is found empty after its total was read, so all those drops are before the next datagram.
+void UdpBinding::look_for_drops() {
     std::array<std::uint32_t, SK_MEMINFO_VARS> memory{};
     socklen_t length = sizeof memory;
-    (void)::getsockopt(
-        counted_fd_.load(std::memory_order_relaxed), SOL_SOCKET, SO_MEMINFO, memory.data(), &length);
-    return {memory[SK_MEMINFO_DROPS], base::read_count(too_long_)};
+    pollfd read{retired_.is_open() ? retired_.fd() : fd(), POLLIN, 0};
+    if (is_raw() && ::getsockopt(read.fd, SOL_SOCKET, SO_MEMINFO, memory.data(), &length) == 0 &&
+        memory[SK_MEMINFO_DROPS] != drops_ && ::poll(&read, 1, 0) == 0) {
+        dropped += count_drops(memory[SK_MEMINFO_DROPS]);
+    }
+}
+
+void UdpBinding::close_retired() {
+    look_for_drops();
+    retired_ = {};
+    drops_ = 0;
+}
+
+void UdpBinding::on_link(int interface, bool is_up) {
+    if (interface == link_ && std::exchange(is_link_up_, is_up) && !is_up) {
+        base::count(outages_);
+    }
 }
 
 void UdpBinding::adopt(KernelSocket socket, Interfaces& interfaces) {
     retired_ = std::exchange(socket_, std::move(socket));
-    counted_fd_.store(socket_.fd(), std::memory_order_relaxed);
     source_ = socket_.local().ip;
     group_interface_ = request_.interface;
     group_index_ = source_.is_multicast() ? interfaces.index_of(group_interface_) : 0;
+    if (is_raw()) {
+        set_link(static_cast<int>(source_.is_multicast() ? group_index_ : interfaces.index_of(source_)));
+    }
     peers_.on_new_socket();
 }
 

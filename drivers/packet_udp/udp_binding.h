@@ -2,7 +2,6 @@
 /// has changed, or when packets for dead machines fill the send buffer.
 #pragma once
 
-#include <atomic>
 #include <cstddef>
 #include <cstdint>
 #include <limits>
@@ -34,7 +33,20 @@ class UdpBinding final : public port::Binding {
     [[nodiscard]] std::int32_t rcvbuf_length_default() const override { return rcvbuf_length_default_; }
     [[nodiscard]] std::int32_t sndbuf_length_default() const override { return sndbuf_length_default_; }
 
-    [[nodiscard]] Losses losses() const override;
+    [[nodiscard]] Losses losses() const override {
+        return {.too_long = base::read_count(too_long_), .outages = base::read_count(outages_)};
+    }
+    /// Takes the socket's total of drops, as SO_RXQ_OVFL gives it, and returns how many of them are new.
+    [[nodiscard]] std::uint32_t count_drops(std::uint32_t total);
+    /// Adds the drops that no datagram has followed to `dropped`. All that was read must be handed out.
+    void look_for_drops();
+    /// The binding counts the outages of the interface that has its address, or else that has last had a
+    /// packet.
+    void set_link(int interface) {
+        is_link_up_ = is_link_up_ || (interface != 0 && interface != link_);
+        link_ = interface != 0 ? interface : link_;
+    }
+    void on_link(int interface, bool is_up);
     void count_too_long(std::uint64_t packets) { base::count(too_long_, packets); }
     void move_remote(const port::Endpoint& remote) override;
 
@@ -64,6 +76,7 @@ class UdpBinding final : public port::Binding {
     [[nodiscard]] bool renew(Interfaces& interfaces);
     /// The socket before renew(). The queue reads it to its end, and closes it.
     [[nodiscard]] KernelSocket& retired() { return retired_; }
+    void close_retired();
     /// The machine's network has changed. Returns whether the binding must follow() its interface.
     [[nodiscard]] bool on_network_change();
     /// Returns whether that takes a fresh socket.
@@ -86,8 +99,11 @@ class UdpBinding final : public port::Binding {
 
     KernelSocket socket_;
     KernelSocket retired_;
-    std::atomic<int> counted_fd_{-1};  // relaxed: the number of `socket_`, for a statistic
+    std::uint32_t drops_ = 0;  // the part of the socket's total that was counted
     std::uint64_t too_long_ = 0;
+    std::uint64_t outages_ = 0;
+    int link_ = 0;
+    bool is_link_up_ = true;
     port::BindRequest request_;  // for the next socket
     port::Endpoint local_;
     port::IpAddress source_;

@@ -48,12 +48,13 @@ bool UdpBinding::on_network_change() {
     peers_.forget_routes();
     cut_below_ = std::numeric_limits<std::size_t>::max();
     doubts_source_ = request_.remote.valid() && request_.local.ip.is_any();
-    return source_.is_multicast() || request_.interface_query;
+    return source_.is_multicast() || request_.interface_query || is_raw();
 }
 
 bool UdpBinding::follow(Interfaces& interfaces) {
     choose_interface(interfaces);
     if (!source_.is_multicast()) {
+        set_link(is_raw() ? static_cast<int>(interfaces.index_of(source_)) : 0);
         send_to_groups(fd(), request_);  // The interface may have another address or number.
         return request_.interface_query && !request_.local.ip.is_any() && request_.local.ip != source_;
     }

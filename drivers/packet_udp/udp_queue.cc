@@ -68,7 +68,7 @@ void UdpQueue::close_retired_if_empty(UdpBinding& binding) const {
     pollfd retired{binding.retired().fd(), POLLIN, 0};
     if (retired.fd >= 0 && ::poll(&retired, 1, 0) == 0) [[unlikely]] {
         unwatch(retired.fd);
-        binding.retired() = {};
+        binding.close_retired();
     }
 }
 
@@ -84,7 +84,15 @@ bool UdpQueue::renew(UdpBinding& binding) {
 void UdpQueue::follow_network(Instant now) {
     if (outdated_ == 0) {
         tx_burst_.failures().expire(now);
-        if (routing_.has_changed() || has_renewal_failed_) {
+        const auto on_link = [this](int interface, bool is_up) {
+            for (UdpBinding* binding : bindings_) {
+                binding->on_link(interface, is_up);
+            }
+        };
+        if (rx_burst_.size() == 0) {
+            std::ranges::for_each(bindings_, &UdpBinding::look_for_drops);
+        }
+        if (routing_.has_changed(on_link) || has_renewal_failed_) {
             interfaces_.reset();
             outdated_ = bindings_.size();
             has_renewal_failed_ = false;

@@ -1,5 +1,6 @@
 // The functions of fulmar/sequencer.h that need files or this machine's addresses.
 #include "drivers/client_runtime/route_search.h"
+#include "drivers/output/output.h"
 #include "drivers/sequencer_runtime/build_identity.h"
 #include "drivers/sequencer_runtime/event_file.h"
 #include "drivers/sequencer_runtime/process_checker.h"
@@ -31,7 +32,8 @@ Result<std::unique_ptr<Gateway>> Gateway::open(Client& client, GatewayOptions op
 
 Result<std::unique_ptr<Gateway>> Gateway::open(Client& client, GatewayOptions options, EndReason& reason) {
     choose_channel(client, options.sequencer);
-    auto core = std::make_unique<Core>(client, std::move(options));
+    auto core = std::make_unique<Core>(client, std::move(options),
+        Core::Owner{.on_left = [](const Error& error) { drivers::print_error_line(error.message); }});
     if (const auto opened = core->await_opening(); !opened) {
         reason = opened.error().reason;
         return fail(opened.error().code, opened.error().message);

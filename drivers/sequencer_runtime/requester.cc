@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "base/finally.h"
+#include "base/owning_process.h"
 #include "client/inherited.h"
 #include "drivers/client_runtime/private_driver.h"
 #include "drivers/memory_map/system_clock.h"
@@ -116,19 +117,13 @@ class Requester::Core {
 
     /// Waits while requests keep entering the order, and reports those that have not.
     void deliver() {
-        if (is_polling_ || !has_client() || gateway_.unordered_requests() == 0) {
+        if (is_polling_ || (!has_client() && owner_.is_ancestor())) {
             return;
         }
-        gateway_.redirect([this](const Answer& end) { lost_ += end.is_in_order ? 0 : 1; });
-        for (std::size_t before = SIZE_MAX, left = 0;
-             (left = gateway_.unordered_requests()) > 0 && (left < before || gateway_.awaits_turn(now()));
-             before = left) {
-            (void)poll(after(kDeliveryTimeout), [&](int) { return gateway_.unordered_requests() < left; });
-        }
-        if (const std::size_t doubtful = lost_ + gateway_.unordered_requests(); doubtful > 0) {
-            const std::string line =
-                "'" + gateway_.name() + "' closes, and " + std::to_string(doubtful) +
-                " of its requests may not be in the order: poll until open_requests() is 0 to learn which";
+        const auto step = [this] {
+            return poll(after(kDriverLook), [](int work) { return work > 0; }), now();
+        };
+        if (const std::string line = gateway_.deliver(now(), kDeliveryTimeout, step); !line.empty()) {
             sequencer_.on_error ? sequencer_.on_error({ErrorCode::kGeneric, line})
                                 : drivers::print_error_line(line);
         }
@@ -187,6 +182,7 @@ class Requester::Core {
         return Done{};
     }
 
+    base::OwningProcess owner_;
     drivers::SystemClock clock_;
     std::unique_ptr<MediaDriver> own_driver_;  // with a thread, for RequesterOptions::starts_driver
     drivers::LastingClient client_;
@@ -198,7 +194,6 @@ class Requester::Core {
     int driver_work_ = 0;  // It keeps the thread awake, and ends no wait.
     std::uint64_t calls_ = 0;
     std::uint64_t calls_ended_ = 0;
-    std::size_t lost_ = 0;  // the requests that have ended outside the order during deliver()
     Answer result_;
     Answer refusal_;
 };
@@ -241,7 +236,10 @@ Result<Requester> Requester::open(
 
 Requester::Requester(std::unique_ptr<Core> core) : core_(std::move(core)) {}
 Requester::Requester(Requester&& other) noexcept = default;
-Requester& Requester::operator=(Requester&& other) noexcept = default;
+Requester& Requester::operator=(Requester&& other) noexcept {
+    const Requester former(std::exchange(core_, std::move(other.core_)));
+    return *this;
+}
 Requester::~Requester() {
     if (core_ && core_->has_client()) {
         client::leave_if_inherited(core_);

@@ -46,14 +46,16 @@ void FinalLosses::record_gap(const ImageState& image, std::int64_t from, std::in
     }
 }
 
-void FinalLosses::record(observe::LossSource source, std::string_view mark, std::int64_t bytes) {
+void FinalLosses::record(
+    observe::LossSource source, std::string_view mark, std::int64_t bytes, std::int64_t times) {
     const std::string marked = std::string(source.source).append(mark);
     source.source = marked;
     const std::tuple key{source.session_id, source.stream_id, std::string(source.channel), marked};
     const std::int64_t now_ms = clock_.epoch_ms();
     if (const auto known = entries_.find(key); known != entries_.end()) {
-        known->second.record(bytes, now_ms);
+        known->second.record(bytes, now_ms, times);
     } else if (const observe::LossEntry entry = report_.create(source, bytes, now_ms); entry.valid()) {
+        entry.record(0, now_ms, times - 1);
         entries_.emplace(key, entry);
     } else if (mark == layout::loss_mark::kForGood) {
         errors_.record(ErrorCode::kGeneric,

@@ -31,7 +31,8 @@ class FinalLosses {
     /// joining late.
     void on_begin(const ImageState& image, std::int64_t reader);
     void on_end(const ImageState& image, std::int64_t reader);
-    void record(observe::LossSource source, std::string_view mark, std::int64_t bytes);
+    void record(
+        observe::LossSource source, std::string_view mark, std::int64_t bytes, std::int64_t times = 1);
 
   private:
     using Session =

@@ -330,14 +330,16 @@ int NetworkPublications::reap(Instant now) {
 
 transport::Backlog NetworkPublications::drain(Instant now) {
     is_draining_ = true;
-    transport::Backlog backlog{.bytes = abandoned_};
+    transport::Backlog backlog{.bytes = abandoned_, .abandoned = abandoned_};
     for (const auto& publication : publications_) {
         if (publication->removing) {
-            backlog.bytes += abandoned_by(*publication);
+            backlog += {.bytes = abandoned_by(*publication), .abandoned = abandoned_by(*publication)};
         } else {
             publication->core->close(now);
             advance(*publication, now);
-            backlog += publication->core->backlog();
+            transport::Backlog own = publication->core->backlog();
+            own.abandoned = publication->references == 0 && !own.is_awaited ? own.bytes : 0;
+            backlog += own;
         }
     }
     return backlog;

@@ -6,6 +6,7 @@
 #include "agent/endpoint_table.h"
 #include "base/plant.h"
 #include "layout/counter_keys.h"
+#include "layout/loss_report.h"
 
 namespace fulmar::agent {
 namespace {
@@ -97,9 +98,9 @@ Status RawStreams::make_image(PendingAdd& add, Record& record) {
         add_counter(add, record, types::kReceiverHwm, names::kReceiverHwm),
         add_counter(add, record, types::kReceiverPosition, names::kReceiverPosition),
         add_counter(add, record, types::kRawOverruns, "raw-overruns"),
-        add_counter(add, record, types::kRawDropped, "raw-dropped")};
-    record.missed = add_counter(add, record, types::kRawMissed, "raw-missed");
-    record.losses = stream.transport->binding->losses();
+        add_counter(add, record, types::kRawDropped, "raw-dropped"),
+        add_counter(add, record, types::kRawMissed, "raw-missed")};
+    record.too_long = stream.transport->binding->losses().too_long;
     FULMAR_TRY_VOID(check_counters(record));
 
     layout::LogMetadata metadata;
@@ -223,14 +224,12 @@ void RawStreams::show_losses(Instant now, Record& record) {
 }
 
 void RawStreams::show_missed(Instant now, Record& record) {
-    constexpr Duration kLookInterval = milliseconds(500);  // A socket's count takes a system call.
-    if (!record.stream.image || now < record.next_look) {
+    if (!record.stream.image) {
         return;
     }
-    record.next_look = now + kLookInterval;
     const port::Binding& binding = *record.stream.transport->binding;
-    const port::Binding::Losses former = std::exchange(record.losses, binding.losses());
-    if (record.losses.too_long != former.too_long) {
+    if (const std::uint64_t count = binding.losses().too_long;
+        std::exchange(record.too_long, count) != count) {
         dropped_.raise(services_, now, binding.local().port);
         services_.log_refusal(ErrorCode::kGeneric,
             std::string("the port of a raw subscription drops ") +
@@ -238,29 +237,57 @@ void RawStreams::show_missed(Instant now, Record& record) {
                         ? "datagrams that are too long for it; raise the port's mtu"
                         : "IP fragments or cut packets, which may be of its feed; raise the MTU of the whole path, or use --port udp"));
     }
-    const std::uint64_t count = record.losses.missed;
-    const std::uint64_t before = former.missed;
-    if (const auto more = static_cast<std::int64_t>(count >= before ? count - before : count); more > 0) {
-        record.missed.set_relaxed(record.missed.get_relaxed() + more);
+    const transport::RawImage& image = *record.stream.image;
+    if (const std::int64_t count = image.counters().missed.get_relaxed();
+        std::exchange(record.missed, count) != count) {
         missed_.raise(services_, now, binding.local().port);
+    }
+    const std::int64_t lost = record.overruns + record.dropped + record.missed;
+    if (const std::uint64_t gaps = image.gaps();
+        gaps != record.gaps || (gaps > 0 && lost != record.reported)) {
+        services_.final_losses.record(
+            {record.session_id, record.stream_id, record.channel, port::to_string(binding.local())},
+            layout::loss_mark::kRaw, lost - std::exchange(record.reported, lost),
+            static_cast<std::int64_t>(gaps - std::exchange(record.gaps, gaps)));
+    }
+}
+
+void RawStreams::watch_outlet(Instant now, Record& record, transport::IpcPublication& publication) {
+    using State = transport::IpcPublication::State;
+    const transport::RawOutlet& outlet = *record.stream.outlet;
+    const std::int64_t sent = outlet.counters().position.get_acquire();
+    const auto give_up = [&](const std::string& why) {
+        services_.log_error(ErrorCode::kGeneric, why + ": channel=" + record.channel);
+        publication.revoke(now);
+    };
+    if (std::exchange(record.sent, sent) != sent) {
+        record.gives_up = Instant::never();
+    }
+    if (publication.state() <= State::kDraining && sent < outlet.log().producer_position() &&
+        outlet.is_damaged_at(sent)) {
+        record.is_damaged = true;
+        give_up(
+            "a raw publication has stopped at a damaged frame, and drops the messages from there on; find what overwrites its log, and publish again");
+    } else if (publication.state() == State::kDraining) {
+        record.gives_up = earlier(record.gives_up, now + record.linger);
+        if (now >= record.gives_up) {
+            give_up(
+                "a closed raw publication has dropped its last messages, because its port did not take them; check the link, or raise `linger`");
+        }
+    }
+    if (record.is_damaged) {
+        damaged_.raise(services_, now, record.stream.transport->binding->local().port);
     }
 }
 
 bool RawStreams::is_over(Instant now, Record& record) {
-    using State = transport::IpcPublication::State;
     if (record.stream.image) {
         const auto same_id = subscriptions_.with_id(record.registration_id);
         return same_id.begin() == same_id.end();
     }
     const IpcPublicationState* publication = publications_.find(record.registration_id);
-    if (publication != nullptr && publication->core->state() == State::kDraining) {
-        record.gives_up = earlier(record.gives_up, now + record.linger);
-        if (now >= record.gives_up) {
-            services_.log_error(ErrorCode::kGeneric,
-                "a closed raw publication has dropped its last messages, because its port did not take them; check the link, or raise `linger`: channel=" +
-                    record.channel);
-            publication->core->revoke(now);
-        }
+    if (publication != nullptr) {
+        watch_outlet(now, record, *publication->core);
     }
     return publication == nullptr;
 }
@@ -269,6 +296,7 @@ int RawStreams::reap(Instant now) {
     overrun_.expire(now);
     dropped_.expire(now);
     missed_.expire(now);
+    damaged_.expire(now);
     auto work = std::erase_if(unanswered_, [this](const Record* record) { return announce(*record); });
     turns_.take(now, records_, [&](std::size_t i) {
         Record& record = *records_[i];

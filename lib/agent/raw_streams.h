@@ -50,13 +50,16 @@ class RawStreams {
         std::int32_t datagram_max = 0;
         LogFile log;
         std::vector<std::int32_t> counter_ids;
-        Duration linger;  ///< A closed publication may take so long to send the rest.
+        Duration linger;  ///< A closed publication waits so long for progress.
         Instant gives_up = Instant::never();
         std::int64_t overruns = 0;  ///< at the last look, as is the next
         std::int64_t dropped = 0;
-        observe::Counter missed;
-        port::Binding::Losses losses;  ///< at the last look
-        Instant next_look;
+        std::int64_t missed = 0;
+        std::uint64_t too_long = 0;  ///< for its port
+        std::uint64_t gaps = 0;      ///< in the loss report, as is the next
+        std::int64_t reported = 0;
+        std::int64_t sent = 0;  ///< the outlet's position
+        bool is_damaged = false;
         bool is_removing = false;
     };
 
@@ -69,6 +72,7 @@ class RawStreams {
     [[nodiscard]] bool announce(const Record& record);
     void show_losses(Instant now, Record& record);
     void show_missed(Instant now, Record& record);
+    void watch_outlet(Instant now, Record& record, transport::IpcPublication& publication);
     [[nodiscard]] bool is_over(Instant now, Record& record);
 
     static constexpr Duration kShownFor = seconds(10);
@@ -86,6 +90,7 @@ class RawStreams {
         layout::counter_type::kRawDroppedPort, "UDP port of a raw channel that drops messages", kShownFor};
     Sign missed_{layout::counter_type::kRawMissedPort, "UDP port of a raw subscription that misses packets",
         kShownFor};
+    Sign damaged_{layout::counter_type::kRawDamagedPort, "UDP port of a damaged raw publication", kShownFor};
 };
 
 }  // namespace fulmar::agent

@@ -16,13 +16,18 @@ constexpr Duration kNeighbourWait = seconds(1);
 constexpr Instant kWaitNotBegun = Instant::never();
 /// A publisher's limit moves when an eighth of its window, which is half a term, has been sent.
 constexpr std::int32_t kLimitStepsPerTerm = 16;
+/// A receiver that is awake looks so often for losses that no datagram has revealed.
+constexpr Duration kLossLookInterval = milliseconds(2);
 
 }  // namespace
 
 void RawTraffic::add(Instant now, RawStream& stream) {
     if (stream.image) {
+        take_drops(*stream.transport);  // They are from before its time.
+        stream.losses = stream.transport->binding->losses();
         stream.transport->raw_streams.push_back(&stream);
-        owing_.reserve(++images_);
+        images_.push_back(&stream);
+        owing_.reserve(images_.size());
     } else {
         outlets_.push_back(&stream);
         stream.waits_until = kWaitNotBegun;
@@ -37,7 +42,8 @@ void RawTraffic::add(Instant now, RawStream& stream) {
 }
 
 void RawTraffic::remove(RawStream& stream) {
-    images_ -= std::erase(stream.transport->raw_streams, &stream);
+    std::erase(stream.transport->raw_streams, &stream);
+    std::erase(images_, &stream);
     std::erase(owing_, &stream);
     std::erase(outlets_, &stream);
     is_held_up_ = is_held_up_ && !outlets_.empty();
@@ -47,6 +53,9 @@ void RawTraffic::remove(RawStream& stream) {
 
 [[gnu::noinline]] std::uint64_t RawTraffic::on_datagram(
     const ReceiveTransport& transport, const port::RxPacket& packet) {
+    if (transport.binding->dropped != 0) [[unlikely]] {
+        take_drops(transport);
+    }
     std::uint64_t listeners = 0;
     for (RawStream* stream : transport.raw_streams) {
         if (stream->source != 0 && stream->source != packet.source.ip.to_v4() &&
@@ -66,6 +75,36 @@ void RawTraffic::remove(RawStream& stream) {
         }
     }
     return listeners;
+}
+
+/// A socket does not say whose datagrams it has dropped.
+void RawTraffic::take_drops(const ReceiveTransport& transport) {
+    const std::int64_t dropped = std::exchange(transport.binding->dropped, 0);
+    for (RawStream* stream : transport.raw_streams) {
+        note_loss(*stream, stream->source == 0 ? wire::Loss::kSocket : wire::Loss::kPort, dropped);
+    }
+}
+
+void RawTraffic::look_for_losses(RawStream& stream) {
+    const auto rise = [](std::uint64_t from, std::uint64_t to) {
+        return static_cast<std::int64_t>(to >= from ? to - from : to);
+    };
+    take_drops(*stream.transport);
+    const port::Binding::Losses former = std::exchange(stream.losses, stream.transport->binding->losses());
+    note_loss(stream, wire::Loss::kPort,
+        rise(former.missed, stream.losses.missed) + rise(former.too_long, stream.losses.too_long));
+    if (stream.losses.outages != former.outages) {
+        note_loss(stream, wire::Loss::kLink, 0);
+    }
+}
+
+void RawTraffic::note_loss(RawStream& stream, wire::Loss loss, std::int64_t datagrams) {
+    if (datagrams > 0 || loss == wire::Loss::kLink) {
+        stream.image->on_loss(loss, datagrams);
+        if (!std::exchange(stream.is_owing, true)) {
+            owing_.push_back(&stream);
+        }
+    }
 }
 
 /// The driver's own time stands in where the port does not say when the medium had a packet.
@@ -89,6 +128,12 @@ std::uint64_t RawTraffic::note_arrival(const RawStream& stream) const {
 
 [[gnu::noinline]] int RawTraffic::poll(Instant now) {
     is_held_up_ = false;
+    if (now >= next_look_) [[unlikely]] {
+        next_look_ = now + kLossLookInterval;
+        for (RawStream* stream : images_) {
+            look_for_losses(*stream);
+        }
+    }
     int work = owing_.empty() || FULMAR_PLANTED(kRawMarkWaits) ? 0 : mark_overruns();
     for (RawStream* stream : outlets_) {
         work += send(now, *stream);

@@ -33,9 +33,10 @@ struct RawStream {
     Stamp stamp = Stamp::kSender;
     std::optional<transport::RawOutlet> outlet;
 
-    bool is_owing = false;     ///< The image is listed as one that owes a mark.
-    Instant waits_until;       ///< So long the outlet waits for its first neighbour.
-    std::int64_t tell_at = 0;  ///< The conductor may sleep until the outlet is this far.
+    port::Binding::Losses losses;  ///< of the image's binding, at the last look
+    bool is_owing = false;         ///< The image is listed as one that owes a mark.
+    Instant waits_until;           ///< So long the outlet waits for its first neighbour.
+    std::int64_t tell_at = 0;      ///< The conductor may sleep until the outlet is this far.
 
     /// SYNC(raw.phase): release by the receiver; pairs with acquire by the conductor.
     std::atomic<Phase> phase{Phase::kNew};
@@ -51,7 +52,7 @@ class RawTraffic {
 
     /// Gives a datagram to each subscription of its address. Returns the seats to ring after the burst.
     [[nodiscard]] std::uint64_t on_datagram(const ReceiveTransport& transport, const port::RxPacket& packet);
-    /// Sends what was offered, and marks overruns. Returns work done.
+    /// Sends what was offered, and marks losses. Returns work done.
     int poll(Instant now);
 
     // For DriverWatch, as in Sender:
@@ -64,6 +65,9 @@ class RawTraffic {
     [[nodiscard]] std::int64_t reserved_value(const RawStream& stream, const port::RxPacket& packet) const;
     [[nodiscard]] std::uint64_t note_arrival(const RawStream& stream) const;
     int send(Instant now, RawStream& stream);
+    void take_drops(const ReceiveTransport& transport);
+    void look_for_losses(RawStream& stream);
+    void note_loss(RawStream& stream, wire::Loss loss, std::int64_t datagrams);
     int mark_overruns();
 
     const layout::Arrivals arrivals_;
@@ -71,7 +75,8 @@ class RawTraffic {
     port::Clock* const clock_;
     std::vector<RawStream*> outlets_;
     std::vector<RawStream*> owing_;  ///< It has room for all images.
-    std::size_t images_ = 0;
+    std::vector<RawStream*> images_;
+    Instant next_look_;
     std::uint64_t seats_ = 0;
     std::uint64_t additions_ = 0;
     bool is_held_up_ = false;  ///< In the last poll, a port has not taken all that waits.

@@ -61,8 +61,9 @@ void ReplayReader::fail_uncovered(std::int64_t end) {
     failure_behind_ = Failure{
         "positions " + std::to_string(read_position_) + " to " + std::to_string(end) +
             " cannot be checked: " + why +
-            "; restore that file from a copy and restart the archive, or read them unchecked with `fulmar archive replay " +
-            std::to_string(subject_.recording_id) + "`",
+            "; stop the archive, and restore that file or trust the data with `fulmar archive repair " +
+            std::to_string(subject_.recording_id) +
+            " --new-checksums`; see \"Topics require checksums\" in CHANGELOG.md",
         Damage{subject_.recording_id, read_position_, end, why}};
 }
 
@@ -151,7 +152,6 @@ bool ReplayReader::plan(Piece& piece, const Range& range) {
             fail_uncovered(std::min(end, segment_base_ + subject_.shape.segment_length));
             return false;
         }
-        unchecked_from_ = unchecked_from_ < 0 ? read_position_ : unchecked_from_;
         return plan_uncovered(piece, std::min(range.until, end));
     }
     if (entry.kind == SidecarKind::kPadding && entry.position < read_position_) {

@@ -99,8 +99,6 @@ class ReplayReader final : public StorageUser {
     [[nodiscard]] bool carry_over();
 
     [[nodiscard]] const std::optional<Failure>& failure() const { return failure_; }
-    /// Returns the first position that it has read without a checksum, or -1.
-    [[nodiscard]] std::int64_t unchecked_from() const { return unchecked_from_; }
     [[nodiscard]] const IoTotals& reads() const { return reads_; }
 
     /// The storage has a request of this reader.
@@ -129,7 +127,6 @@ class ReplayReader final : public StorageUser {
     std::array<Piece, 2> pieces_;
     std::size_t front_ = 0;
     std::int64_t read_position_;  // up to here reads are under way or done
-    std::int64_t unchecked_from_ = -1;
 
     port::FileHandle file_ = port::FileHandle::kNone;
     std::int64_t segment_base_ = -1;  // of file_

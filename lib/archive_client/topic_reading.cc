@@ -197,13 +197,8 @@ void TopicReading::pass_overrun(const Gap& mark) {
     const TopicCursor place = cursor();
     track.move_to(mark.position + wire::kDataHeaderLength);
     try {
-        tell_loss(
-            {GapCause::kOverrun, session_id, mark.position, mark.length,
-                link_.about(
-                    std::to_string(mark.length) +
-                    " datagrams are missing, because the archive was a whole term behind its feed: raise "
-                    "the term-length of the topic's channel")},
-            place);
+        tell_loss({mark.cause, session_id, mark.position, mark.length,
+ link_.about("at the archive, " + mark.text)}, place);
     } catch (...) {
         track.move_to(before);
         must_start_over_ = true;

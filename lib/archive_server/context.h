@@ -4,7 +4,6 @@
 
 #include <cstdint>
 #include <functional>
-#include <set>
 #include <string>
 #include <string_view>
 #include <unordered_map>
@@ -61,7 +60,6 @@ struct ServerContext {
     /// and those of which a replay found that.
     std::unordered_map<std::int64_t, DamagedRecording> damaged{};
     std::unordered_map<std::int64_t, Damage> last_damage{};  ///< by recording, as a replay has found it
-    std::set<std::int64_t> unchecked{};  ///< those of `damaged` that have only lost checksums
     Instant now{};
     std::uint64_t errors = 0;
     /// Asks SegmentOps, for the parts that it is built on.
@@ -76,9 +74,6 @@ struct ServerContext {
 
     /// A replay came to something that is not what was recorded.
     void note_damage(const Damage& found) {
-        if (unchecked.erase(found.recording_id) > 0) {
-            damaged.erase(found.recording_id);
-        }
         last_damage[found.recording_id] = found;
         damaged.try_emplace(found.recording_id, DamagedRecording{.id = found.recording_id,
                                                     .begin = found.begin,

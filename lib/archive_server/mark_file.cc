@@ -52,7 +52,7 @@ Result<std::unique_ptr<MarkFile>> MarkFile::create(const std::string& directory,
     if (memory.exists(path)) {
         FULMAR_TRY_VOID(memory.remove(path));
     }
-    FULMAR_TRY(mapping, memory.create(path, kMarkHeaderLength + owner.error_buffer_length, true));
+    FULMAR_TRY(mapping, memory.create(path, kMarkHeaderLength + kMarkErrorsLength, true));
     const auto bytes = mapping->bytes();
     sbe::Encoder<MarkFileHeader> head(bytes.first(kMarkHeaderLength));
     head.set<"version">(0)
@@ -63,7 +63,7 @@ Result<std::unique_ptr<MarkFile>> MarkFile::create(const std::string& directory,
         .set<"localControlStreamId">(options.local_control_stream_id)
         .set<"eventsStreamId">(options.events_stream_id)
         .set<"headerLength">(kMarkHeaderLength)
-        .set<"errorBufferLength">(owner.error_buffer_length)
+        .set<"errorBufferLength">(kMarkErrorsLength)
         .set<"archiveId">(owner.archive_id);
     head.data<"controlChannel">(std::string_view(options.control_channel).substr(0, kTextMax));
     head.data<"localControlChannel">(std::string_view(options.local_control_channel).substr(0, kTextMax));
@@ -74,12 +74,8 @@ Result<std::unique_ptr<MarkFile>> MarkFile::create(const std::string& directory,
     }
     // Release: readers, which are other programs, take the rest for whole once they see it.
     base::store_release<std::int32_t>(bytes.data(), kVersionAt, kMarkFileVersion);
-    return std::unique_ptr<MarkFile>(new MarkFile(std::move(mapping), owner.error_buffer_length));
+    return std::unique_ptr<MarkFile>(new MarkFile(std::move(mapping)));
 }
-
-MarkFile::MarkFile(std::unique_ptr<port::Mapping> mapping, std::int32_t error_buffer_length)
-    : mapping_(std::move(mapping)),
-      errors_(mapping_->bytes().subspan(kMarkHeaderLength, static_cast<std::size_t>(error_buffer_length))) {}
 
 MarkFile::~MarkFile() {
     // SYNC(mark_file.activity): release.
@@ -92,11 +88,6 @@ std::int32_t MarkFile::activity_offset() {
 
 void MarkFile::set_archive_id(std::int64_t archive_id) {
     base::store_release<std::int64_t>(mapping_->bytes().data(), kArchiveIdAt, archive_id);
-}
-
-bool MarkFile::record(const Error& error, std::int64_t epoch_ms) {
-    return errors_.record(static_cast<std::int32_t>(error.code), error.message, epoch_ms) ==
-           observe::DistinctErrorLog::Outcome::kNew;
 }
 
 }  // namespace fulmar::archive

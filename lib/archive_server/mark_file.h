@@ -9,7 +9,6 @@
 
 #include "archive_server/options.h"
 #include "fulmar/result.h"
-#include "observe/distinct_error_log.h"
 #include "port/abandoned.h"
 #include "port/clock.h"
 #include "port/memory_map.h"
@@ -18,6 +17,7 @@ namespace fulmar::archive {
 
 inline constexpr const char* kMarkFileName = "archive-mark.dat";
 inline constexpr std::int32_t kMarkHeaderLength = 8192;
+inline constexpr std::int32_t kMarkErrorsLength = 1024 * 1024;
 
 class MarkFile {
   public:
@@ -25,7 +25,6 @@ class MarkFile {
         std::int64_t pid = 0;
         std::string aeron_directory;
         std::int64_t archive_id = -1;
-        std::int32_t error_buffer_length = 1024 * 1024;
     };
 
     /// Watches the directory's mark file, if there is one, until it is certain whether its archive lives.
@@ -42,14 +41,11 @@ class MarkFile {
     /// bytes.
     [[nodiscard]] static std::int32_t activity_offset();
     void set_archive_id(std::int64_t archive_id);
-    /// Enters an error into the error log. True: it is a new one.
-    bool record(const Error& error, std::int64_t epoch_ms);
 
   private:
-    MarkFile(std::unique_ptr<port::Mapping> mapping, std::int32_t error_buffer_length);
+    explicit MarkFile(std::unique_ptr<port::Mapping> mapping) : mapping_(std::move(mapping)) {}
 
     std::unique_ptr<port::Mapping> mapping_;
-    observe::DistinctErrorLog errors_;
 };
 
 }  // namespace fulmar::archive

@@ -62,7 +62,7 @@ struct ServerOptions {
     /// The least role that may write to a topic over an encrypted link. Without it, every role may.
     std::optional<LinkRole> topic_writer_role;
     /// A topic's readers get a gap where checksums are lost, instead of unchecked messages.
-    bool requires_checksums = false;
+    bool requires_checksums = true;
     /// Its driver ends with it, so nobody can publish there while the archive is away.
     bool has_own_driver = false;
 

@@ -21,7 +21,10 @@ Replays::Replays(ServerContext& context, Recordings& recordings, Replayer& repla
     : context_(context), recordings_(recordings), replayer_(replayer), draws_(seed, 1) {}
 
 void Replays::start(Asker asker, const Request& request) {
-    const auto uri = config::ChannelUri::parse(request.channel);
+    auto uri = config::ChannelUri::parse(request.channel);
+    if (uri && uri->find("alias") == config::as_in_0_5(config::kTopicReplayAlias)) {
+        uri->set("alias", config::kTopicReplayAlias);
+    }
     const bool is_of_topic = uri && uri->find("alias") == config::kTopicReplayAlias;
     const ServerOptions& options = context_.options;
     const std::int32_t count = is_of_topic ? options.max_topic_replays : options.max_concurrent_replays;
@@ -62,8 +65,8 @@ void Replays::start(Asker asker, const Request& request) {
     }
     // A position that is none of a frame's is refused by the session, which knows what is near.
     const std::int64_t aligned = replay->init.position - replay->init.position % wire::kFrameAlignment;
-    auto channel = replay_channel(
-        request.channel, recording, aligned, request.image_correlation_id, request.rights, context_.options);
+    auto channel = replay_channel(is_of_topic ? uri->text() : request.channel, recording, aligned,
+        request.image_correlation_id, request.rights, context_.options);
     if (!channel && channel.error().archive_code == ArchiveErrorCode::kUnauthorisedAction) {
         context_.deny(asker, channel.error().message);
         return;
@@ -251,30 +254,10 @@ int Replays::poll() {
         if (replay->session == nullptr && !replay->is_over) {
             begin(*replay);
         }
-        note_unchecked(*replay);
     }
     work += static_cast<int>(std::erase_if(replays_, [](const auto& replay) { return replay->is_over; }));
     std::erase_if(tokens_, [&](const Token& token) { return context_.now > token.until; });
     return work + answer_stops();
-}
-
-/// Only this archive records a topic, so all of it has had checksums.
-void Replays::note_unchecked(const Replay& replay) {
-    const std::int64_t from =
-        replay.is_of_topic && replay.session != nullptr ? replay.session->unchecked_from() : -1;
-    const std::int64_t id = replay.init.recording_id;
-    if (from < 0 || context_.damaged.contains(id)) {
-        return;
-    }
-    const std::string why = "recording " + std::to_string(id) + " is " + std::string(kDamageBegin) + "from " +
-                            std::to_string(from) +
-                            ": it has lost checksums, so its topic's readers get unchecked messages";
-    context_.unchecked.insert(id);
-    context_.damaged.emplace(
-        id, DamagedRecording{.id = id, .begin = from, .why = why, .may_be_extended = true});
-    context_.report(ErrorCode::kGeneric,
-        why +
-            "; restore its .crc files from a copy and restart the archive, or set require-checksums to give them a gap");
 }
 
 void Replays::begin(Replay& replay) {

@@ -99,7 +99,6 @@ class Replays {
     int answer_stops();
     [[nodiscard]] bool set_range(
         Asker asker, const Request& request, const Recording& recording, ReplaySession::Init& init);
-    void note_unchecked(const Replay& replay);
     void begin(Replay& replay);
     void on_event(const ReplayerEvent& event);
 

@@ -427,6 +427,7 @@ TopicSummary Topic::summary() {
             continue;
         }
         summary.bytes += run.bytes();
+        summary.gaps += run.last_gap >= run.start ? run.gaps : 0;
         summary.gaps += (run.join > run.entry && run.start == run.join ? 1 : 0) +
                         (run.state == RunState::kBrokenOff ? 1 : 0) + (run.damage_to > run.start ? 1 : 0);
         if (run.end > run.start) {
@@ -441,6 +442,9 @@ TopicSummary Topic::summary() {
 void Topic::count() {
     next_count_ = context_.now + kTopicCountInterval;
     const TopicSummary now = summary();
+    if (std::exchange(saved_gaps_, now.gaps) != now.gaps && is_raw()) {
+        parts_.file.save();
+    }
     const std::array values{now.bytes, now.oldest_ms, now.newest_ms, now.readers, now.gaps};
     for (std::size_t i = 0; i < counters_.size(); ++i) {
         if (counters_[i].poll()) {

@@ -111,6 +111,7 @@ class Topic final : public LastingRecording {
     std::list<TailRelease> releases_;
     std::array<PendingCounter, 5> counters_;
     Instant next_count_;
+    std::int64_t saved_gaps_ = 0;
 };
 
 }  // namespace fulmar::archive

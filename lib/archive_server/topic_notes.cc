@@ -13,6 +13,7 @@ namespace {
 
 constexpr std::string_view kNotesHead = "fulmar-topics 1\n";
 constexpr std::string_view kNotesHead2 = "fulmar-topics 2\n";
+constexpr std::string_view kNotesHead3 = "fulmar-topics 3\n";
 
 std::string last_line_for(std::string_view lines) {
     return "crc32c " + std::to_string(crc32c(std::as_bytes(std::span(lines)))) + "\n";
@@ -40,7 +41,12 @@ std::string Notes::text() const {
     std::ostringstream out;
     out.imbue(std::locale::classic());
     const auto has_had_plain = [](const auto& entry) { return entry.second.has_had_plain; };
-    out << (std::ranges::any_of(topics, has_had_plain) ? kNotesHead2 : kNotesHead);
+    const auto has_gaps = [](const auto& entry) {
+        return std::ranges::any_of(entry.second.runs, [](const auto& run) { return run.second.gaps > 0; });
+    };
+    out << (std::ranges::any_of(topics, has_gaps)        ? kNotesHead3
+            : std::ranges::any_of(topics, has_had_plain) ? kNotesHead2
+                                                         : kNotesHead);
     for (const StreamNote& stream : detached) {
         out << "detached " << std::quoted(stream.channel) << ' ' << stream.stream_id << ' '
             << static_cast<int>(stream.source) << ' ' << std::quoted(stream.sender) << '\n';
@@ -53,6 +59,9 @@ std::string Notes::text() const {
                 << ' ' << run.initial_term_id << ' ' << run.image_id << ' ' << run.earlier << ' ' << run.entry
                 << ' ' << run.join << ' ' << run.end << ' ' << run.latest_ms << ' '
                 << static_cast<int>(run.state) << '\n';
+            if (run.gaps > 0) {
+                out << "gaps " << run.gaps << ' ' << run.last_gap << '\n';
+            }
         }
     }
     return out.str() + last_line_for(out.view());
@@ -60,7 +69,8 @@ std::string Notes::text() const {
 
 std::optional<Notes> Notes::parse(std::string_view text) {
     const std::string_view lines = text.substr(0, text.rfind("crc32c "));
-    if (!(lines.starts_with(kNotesHead) || lines.starts_with(kNotesHead2)) ||
+    if (!(lines.starts_with(kNotesHead) || lines.starts_with(kNotesHead2) ||
+            lines.starts_with(kNotesHead3)) ||
         text.substr(lines.size()) != last_line_for(lines)) {
         return std::nullopt;
     }
@@ -79,6 +89,10 @@ std::optional<Notes> Notes::parse(std::string_view text) {
             in >> topic->id >> topic->own_stream_id >> topic->run_count;
         } else if (word == "plain" && topic != nullptr) {
             topic->has_had_plain = true;
+        } else if (word == "gaps" && topic != nullptr && !topic->runs.empty()) {
+            TopicRun& run = topic->runs.rbegin()->second;
+            in >> run.gaps >> run.last_gap;
+            run.gaps = std::clamp<std::int64_t>(run.gaps, 0, INT32_MAX);
         } else if (word != "run" || topic == nullptr || !read_run(in, *topic)) {
             return std::nullopt;
         }

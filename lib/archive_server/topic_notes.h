@@ -2,7 +2,7 @@
 ///
 /// Shapes: lines of text, the last with the CRC-32C of the others. The file is replaced whole. It has the
 /// version 2 once a topic has had a plain publisher, which adds the line `plain` and runs without a
-/// recording.
+/// recording. It has the version 3 once a raw run has had a loss, which adds the line `gaps` after that run.
 /// threads: the conductor's.
 #pragma once
 
@@ -27,6 +27,8 @@ inline constexpr std::int64_t kClockStepMs = 500;
 struct TopicRun : RunFacts {
     std::int64_t image_id = -1;
     std::int64_t earlier = -1;  ///< the run that it continues
+    std::int64_t gaps = 0;      ///< the marks of a raw subscription's losses
+    std::int64_t last_gap = 0;  ///< the position of the last one
 
     // These are not stored, and neither are `start`, `taken`, `successor` and the damage.
     bool is_deleted = false;

@@ -36,6 +36,8 @@ void refresh(TopicRun& run, const TopicParts& parts, bool has_stopped) {
         run.end = live->position.load(std::memory_order_acquire);
         run.taken = run.is_open() ? live->taken.load(std::memory_order_relaxed) : run.end;
         run.end = FULMAR_PLANTED(kFlushedEarly) ? run.taken : run.end;
+        run.gaps = live->gaps.load(std::memory_order_relaxed);
+        run.last_gap = live->last_gap.load(std::memory_order_relaxed);
         run.newest_ms = run.latest_ms = live->latest_ns.load(std::memory_order_relaxed) / 1'000'000;
     } else if (recording.stop_position != kNullValue) {
         if (recording.stop_position < run.end && run.state == RunState::kWhole) {

@@ -64,6 +64,12 @@ int RecordingSession::take_blocks() {
                 was_taken = writer_.write(block, info.position, has_turns ? init_.turns->take(init_.run) : 0);
                 if (was_taken) {
                     marks_.note(block, info.position, init_.clock->epoch_ns());
+                    // Padding is a block of its own.
+                    if (wire::is_padding(block.data()) && wire::is_overrun(block.data()) &&
+                        init_.image->log().is_raw()) {
+                        init_.progress->last_gap.store(info.position, std::memory_order_relaxed);
+                        init_.progress->gaps.fetch_add(1, std::memory_order_relaxed);
+                    }
                 }
             },
             length_max);

@@ -31,6 +31,9 @@ struct LivePosition {
     /// relaxed, and are stored before a `position` that includes the block.
     std::atomic<std::int64_t> taken{0};
     std::atomic<std::int64_t> latest_ns{0};
+    /// The marks of a raw subscription's losses that were taken, and where the last one is. They are relaxed.
+    std::atomic<std::int64_t> gaps{0};
+    std::atomic<std::int64_t> last_gap{0};
 };
 
 class RecordingSession {

@@ -112,7 +112,6 @@ int ReplaySession::poll(Instant now) {
 int ReplaySession::read_ahead(Instant now) {
     const std::int64_t until = limit();
     const int work = reader_.poll(now, {.until = until, .recorded = recorded_, .may_grow = may_grow_});
-    unchecked_from_.store(reader_.unchecked_from(), std::memory_order_relaxed);  // relaxed: it guards no data
     if (const auto& failure = reader_.failure()) {
         damage_ = failure->damage;
         fail(ArchiveErrorCode::kGeneric, failure->why);

@@ -78,10 +78,6 @@ class ReplaySession {
     [[nodiscard]] std::int64_t recording_id() const { return init_.recording_id; }
     /// Lowest position that it still reads.
     [[nodiscard]] std::int64_t position() const { return position_told_.load(std::memory_order_relaxed); }
-    /// See ReplayReader::unchecked_from(). Any thread may ask.
-    [[nodiscard]] std::int64_t unchecked_from() const {
-        return unchecked_from_.load(std::memory_order_relaxed);
-    }
     [[nodiscard]] Outcome outcome() const { return outcome_; }
     [[nodiscard]] ArchiveErrorCode error_code() const { return error_code_; }
     [[nodiscard]] const std::string& error() const { return error_; }
@@ -144,7 +140,6 @@ class ReplaySession {
     std::int64_t recorded_;          // as limit() saw it
     bool may_grow_ = false;
     std::atomic<std::int64_t> position_told_;
-    std::atomic<std::int64_t> unchecked_from_ = -1;
 };
 
 }  // namespace fulmar::archive

@@ -60,6 +60,7 @@ enum class Plant : int {
     // raw channels
     kRawAnsweredEarly,    ///< a subscription is answered before the receiver serves it
     kRawOverrunUntold,    ///< an overrun gets no mark
+    kRawMissedUntold,     ///< a loss before the ring gets no mark
     kRawMarkWaits,        ///< a mark is written only when another datagram comes
     kRawMarkLate,         ///< a mark follows the next datagram
     kRawMarkCountsOne,    ///< a mark counts one datagram, however many were lost

@@ -5,6 +5,7 @@
 #include "client/conductor.h"
 #include "client/conductor_scopes.h"
 #include "client/waiter_core.h"
+#include "config/aliases.h"
 #include "config/channel_params.h"
 #include "config/raw_keys.h"
 
@@ -73,6 +74,14 @@ Status Conductor::check_may_request(std::string_view channel) const {
         return fail(ErrorCode::kInvalidChannel, "channel of " + std::to_string(channel.size()) +
                                                     " characters, at most " +
                                                     std::to_string(layout::kChannelMax) + " are allowed");
+    }
+    for (const std::string_view own : {config::kTopicLiveAlias, config::kTopicReplayAlias}) {
+        if (const std::string_view old = config::as_in_0_5(own);
+            channel.contains(old) && config::has_alias(channel, old)) {
+            return fail(ErrorCode::kInvalidChannel,
+                "alias=" + std::string(old) +
+                    " marks a topic's reader, whom a driver may leave behind: choose another label; see \"Reserved aliases\" in CHANGELOG.md");
+        }
     }
     if (!link_.has_raw() && config::is_raw_channel(channel)) {
         return fail(ErrorCode::kNotSupported,

@@ -24,7 +24,12 @@ void MessageBuilders::Builder::begin(std::span<const std::byte> fragment, const 
 }
 
 bool MessageBuilders::Builder::append(std::span<const std::byte> fragment, const Header& next) {
-    const bool follows = is_begun() && start_position(next) == next_position;
+    const bool is_finished =
+        (base::load_le<std::uint8_t>(header.data(), wire::field::kFlags) & wire::flag::kEnd) != 0;
+    if (is_finished && next.position() == next_position) {
+        return true;
+    }
+    const bool follows = is_begun() && !is_finished && start_position(next) == next_position;
     const std::size_t whole = length + fragment.size();
     if (!follows || whole > static_cast<std::size_t>(wire::kMessageLengthMax)) {
         reset();

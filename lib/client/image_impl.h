@@ -26,10 +26,12 @@ int Image::bounded_poll(Handler&& handler, std::int64_t limit_position, int frag
     int fragments = 0;
     const auto deliver = [&](const std::byte* frame, std::int32_t length) {
         if (length >= wire::kDataHeaderLength) [[likely]] {
-            const std::int64_t end = at.base_position + (frame - at.term) + wire::align_frame(length);
+            const std::int64_t start = at.base_position + (frame - at.term);
+            Unwinding unwinding{this, start};
             handler(std::span<const std::byte>(frame + wire::kDataHeaderLength,
                         static_cast<std::size_t>(length - wire::kDataHeaderLength)),
-                Header(frame, length, end, stream_));
+                Header(frame, length, start + wire::align_frame(length), stream_));
+            unwinding.image = nullptr;
         }
         return true;
     };
@@ -57,9 +59,13 @@ int Image::bounded_controlled_poll(Handler&& handler, std::int64_t limit_positio
         }
         const std::int64_t start = at.base_position + (frame - at.term);
         const std::int64_t end = start + wire::align_frame(length);
-        switch (handler(std::span<const std::byte>(frame + wire::kDataHeaderLength,
-                            static_cast<std::size_t>(length - wire::kDataHeaderLength)),
-            Header(frame, length, end, stream_))) {
+        Unwinding unwinding{this, start};
+        const ControlledAction action =
+            handler(std::span<const std::byte>(frame + wire::kDataHeaderLength,
+                        static_cast<std::size_t>(length - wire::kDataHeaderLength)),
+                Header(frame, length, end, stream_));
+        unwinding.image = nullptr;
+        switch (action) {
             case ControlledAction::kAbort: aborted_at = start; return false;
             case ControlledAction::kBreak: return false;
             case ControlledAction::kCommit: advance_to(end); return true;

@@ -1,5 +1,5 @@
 /// Marks that Fulmar puts on its own channels. They are values of `alias`, because stock drivers and those of
-/// earlier releases accept that key and ignore it.
+/// earlier releases accept that key and ignore it. The manual reserves the prefix `fulmar-`.
 /// threads: values.
 #pragma once
 
@@ -23,10 +23,10 @@ inline constexpr std::string_view kFeedAlias = "fulmar-feed";
 /// readers (lib/decisions/0161).
 inline constexpr std::int32_t kStandInSessionId = 7108;
 /// The stream is a replay for a topic's reader. An archive has a separate limit for those.
-inline constexpr std::string_view kTopicReplayAlias = "topic-reader";
+inline constexpr std::string_view kTopicReplayAlias = "fulmar-topic-reader";
 /// The subscription is a topic's live reader, which has the archive to fall back on. Our driver leaves it
 /// behind when it holds a stream back, and others keep it tethered (lib/decisions/0153).
-inline constexpr std::string_view kTopicLiveAlias = "topic-live";
+inline constexpr std::string_view kTopicLiveAlias = "fulmar-topic-live";
 /// The reference id of such a subscription's position counter, from before its unread frames are overwritten.
 inline constexpr std::int64_t kLeftBehind = -1;
 /// Topics' readers and writers get the archive's answers on this stream, whose channel is the user's.
@@ -35,6 +35,11 @@ inline constexpr std::int32_t kTopicAnswersStream = 7182;
 [[nodiscard]] inline bool has_alias(std::string_view channel, std::string_view alias) {
     const auto uri = ChannelUri::parse(channel);
     return uri && uri->find("alias") == alias;
+}
+
+/// The readers of 0.5.0 send these two marks without their prefix. Drivers and archives honour that.
+[[nodiscard]] constexpr std::string_view as_in_0_5(std::string_view topic_alias) {
+    return topic_alias.substr(std::string_view("fulmar-").size());
 }
 
 /// Returns the text to append to a channel that has parameters already.

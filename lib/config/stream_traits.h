@@ -43,11 +43,11 @@ struct StreamTraits {
     if (params.alias == kFeedAlias) {
         traits.path_timeout = seconds(1);
     }
-    if (params.alias == kTopicLiveAlias) {
+    if (params.alias == kTopicLiveAlias || params.alias == as_in_0_5(kTopicLiveAlias)) {
         traits.patience = seconds(2);
     }
-    traits.delays_nobody =
-        traits.patience.has_value() || params.alias == kTopicReplayAlias || stream_id == kTopicAnswersStream;
+    traits.delays_nobody = traits.patience.has_value() || params.alias == kTopicReplayAlias ||
+                           params.alias == as_in_0_5(kTopicReplayAlias) || stream_id == kTopicAnswersStream;
     return traits;
 }
 

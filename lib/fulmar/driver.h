@@ -79,8 +79,8 @@ class MediaDriver {
     /// inline driver ends.
     [[nodiscard]] virtual bool terminate_requested() const = 0;
 
-    /// Calls drain(), and tells on_error if anything is left. Then it tells its clients, and ends.
-    /// Idempotent; the destructor does it too.
+    /// Calls drain(), and tells on_error or else stderr if anything is left. Then it tells its clients, and
+    /// ends. Idempotent; the destructor does it too.
     virtual void close() = 0;
 
   protected:

@@ -36,6 +36,7 @@ class MessageBuilders {
 
         void begin(std::span<const std::byte> fragment, const Header& header_of_first);
         /// False (and reset) when it is not the next fragment, or the message would exceed what can be.
+        /// Between finish() and reset() the last fragment may come again, as after an abort or an exception.
         bool append(std::span<const std::byte> fragment, const Header& header_of_next);
         /// The message's own header: first fragment's fields, all flags, whole length.
         [[nodiscard]] Header finish(const Header& last);
@@ -114,20 +115,11 @@ class ControlledFragmentAssembler {
             return ControlledAction::kContinue;
         }
         auto* builder = builders_.find(header);
-        if (builder == nullptr) {
-            return ControlledAction::kContinue;
-        }
-        const std::size_t length_before = builder->length;
-        const std::int64_t next_before = builder->next_position;
-        if (!builder->append(fragment, header) || !header.is_end()) {
+        if (builder == nullptr || !builder->append(fragment, header) || !header.is_end()) {
             return ControlledAction::kContinue;
         }
         const auto action = handler_(builder->message(), builder->finish(header));
-        if (action == ControlledAction::kAbort) {
-            // The last fragment comes again: stand where we stood before it.
-            builder->length = length_before;
-            builder->next_position = next_before;
-        } else {
+        if (action != ControlledAction::kAbort) {
             builder->reset();
         }
         return action;

@@ -67,7 +67,8 @@ struct BlockInfo {
 /// unavailable handler has run, and for ClientOptions::resource_linger after that. Polls then find nothing.
 ///
 /// Fragment handlers are called as handler(std::span<const std::byte> payload, const Header&); both views end
-/// with the call. The log is memory that others write: a frame that cannot be one ends the poll.
+/// with the call. The log is memory that others write: a frame that cannot be one ends the poll. A handler's
+/// exception leaves the poll, and the next one begins with that fragment.
 class Image {
   public:
     /// Internal: for Fulmar's own libraries; programs should not use it.
@@ -125,11 +126,11 @@ class Image {
     /// Makes the driver end this image and tell the sender why.
     [[nodiscard]] Status reject(std::string_view reason);
 
-    /// The handler hears of each overrun of a raw subscription, inside a poll and in order with the messages.
-    /// Without one, the client's on_error does. Peeks and block polls pass over an overrun's mark.
+    /// The handler hears of each loss of a raw subscription, inside a poll and in order with the messages.
+    /// Without one, the client's on_error does. Peeks and block polls pass over a loss's mark.
     /// Set it in on_available_image, or from the thread that polls.
     void on_gap(std::function<void(const Gap&)> handler) { on_gap_ = std::move(handler); }
-    /// Says that this image replays a raw channel's recording, so that it reports the recorded overruns.
+    /// Says that this image replays a raw channel's recording, so that it reports the recorded losses.
     void expect_overruns() { expects_overruns_ = true; }
 
     /// Delivers up to `fragment_limit` fragments. Returns how many.
@@ -222,6 +223,17 @@ class Image {
     }
     /// Wakes the driver's agent that moves the window.
     void tell_driver();
+    /// If a handler throws, this consumes all that is before its frame.
+    struct Unwinding {
+        Image* image;  ///< null once the handler has returned
+        std::int64_t frame_position;
+        [[gnu::always_inline]] ~Unwinding() {
+            if (image != nullptr) {
+                image->consume_to(frame_position);
+            }
+        }
+    };
+    [[gnu::cold]] void consume_to(std::int64_t frame_position);
     struct OverrunWatch {
         Image& image;
         void operator()(const std::byte* padding) const;
@@ -243,7 +255,6 @@ class Image {
     std::atomic<bool> closed_{false};
     std::function<void(const Gap&)> on_gap_;
     bool expects_overruns_ = false;
-    std::int64_t last_overrun_ = -1;  ///< A poll that a handler's exception has ended passes its marks again.
 };
 
 }  // namespace fulmar

@@ -129,7 +129,7 @@ class Requester {
     explicit Requester(std::unique_ptr<Core> core);
     /// Takes over the other's gateway and requests.
     Requester(Requester&& other) noexcept;
-    /// Replaces this requester by the other.
+    /// Ends this requester as its destructor does, and takes over the other.
     Requester& operator=(Requester&& other) noexcept;
     /// Waits until each open request is in the order, regardless of its timeout, and gives up after 5 s
     /// without progress. No callback of a request is called. Requests that may be lost are reported to

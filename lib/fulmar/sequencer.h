@@ -125,7 +125,7 @@ class Gateway {
     /// Internal: for Fulmar's own libraries; programs should not use it.
     explicit Gateway(std::unique_ptr<Core> core);
     /// Waits until all open_messages() are in the order, and gives up after 5 s without progress. Any that
-    /// remain are reported to on_error. No handler is called, so a refusal goes unnoticed.
+    /// remain or were refused are reported to on_error, or else to stderr. No handler is called.
     ~Gateway();
     Gateway(const Gateway&) = delete;
     Gateway& operator=(const Gateway&) = delete;

@@ -15,8 +15,9 @@ enum class GapCause : std::uint8_t {
     kNotRecorded = 2,  ///< The archive was away, or could not record.
     kBrokenOff = 3,    ///< The stream has stopped before its end, so messages may be missing.
     kDamaged = 4,      ///< The archive's disk no longer has what was recorded.
-    kOverrun = 5,      ///< The ring of a raw subscription was full.
+    kOverrun = 5,      ///< A raw subscription has dropped datagrams, and knows how many.
     kOutage = 6,       ///< The archive was away, and cannot tell whether anybody has published meanwhile.
+    kMissed = 7,       ///< The port of a raw subscription may have lost datagrams about here.
 };
 
 /// Returns the cause's name, such as `PURGED`.
@@ -28,6 +29,7 @@ enum class GapCause : std::uint8_t {
         case GapCause::kDamaged: return "DAMAGED";
         case GapCause::kOverrun: return "OVERRUN";
         case GapCause::kOutage: return "OUTAGE";
+        case GapCause::kMissed: return "MISSED";
     }
     return "UNKNOWN";
 }
@@ -37,11 +39,14 @@ struct Gap {
     GapCause cause = GapCause::kBrokenOff;  ///< why they are missing
     std::int32_t session_id = 0;            ///< of the publisher; 0 if it is not known
     std::int64_t position = 0;              ///< where the gap begins in that publisher's stream
-    std::int64_t length = 0;  ///< in bytes of the stream, or for kOverrun in datagrams; 0: not known
-    std::string text{};       ///< one line for a log
+    std::int64_t length = 0;                ///< in bytes of the stream, or else datagrams(); 0: not known
+    std::string text{};                     ///< one line for a log
 
-    /// Returns how many datagrams an overrun has lost, and 0 for any other cause.
-    [[nodiscard]] std::int64_t datagrams() const { return cause == GapCause::kOverrun ? length : 0; }
+    /// Whether a raw subscription has had this loss.
+    [[nodiscard]] bool is_raw() const { return cause == GapCause::kOverrun || cause == GapCause::kMissed; }
+    /// Returns how many datagrams were lost: exactly for kOverrun, and at most for kMissed. Otherwise it is
+    /// 0.
+    [[nodiscard]] std::int64_t datagrams() const { return is_raw() ? length : 0; }
 };
 
 /// A publisher has come or gone.

@@ -109,7 +109,7 @@ class Transport {
 
     /// Runs the driver, calls the handlers, and sends what was offered. If no message has arrived, it keeps
     /// polling for up to `wait`. Returns the number of frames read. A handler's exception propagates to the
-    /// caller, and the handler then gets that message again.
+    /// caller, and the handler then gets that message again, but none that it has completed.
     int poll(Duration wait = {});
     /// Polls once, without waiting. This overload suits a loop that has already read client().now().
     int poll(Instant now) { return round_->run(now).frames; }
@@ -145,7 +145,9 @@ class Transport {
         bool assemble(std::span<const std::byte> fragment, const Header& header);
 
         std::unique_ptr<Subscription> subscription;
-        FragmentAssembler<std::function<void(std::span<const std::byte>, const Header&)>> assembler;
+        ControlledFragmentAssembler<
+            std::function<ControlledAction(std::span<const std::byte>, const Header&)>>
+            assembler;
         std::span<const std::byte> whole;
         std::optional<Header> whole_header;
     };

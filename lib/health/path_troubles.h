@@ -33,7 +33,8 @@ inline constexpr std::int32_t kRoomTooSmallType = 7578;
            type == kPortAddressConflict || type == kReloadFailedType || type == kPeerLacksSpace ||
            type == kNoRouterType || type == kPortArpUnanswered || type == kPlacement ||
            type == kForeignPort || type == kRawOverrunPort || type == kRawDroppedPort ||
-           type == kRawMissedPort || type == kThrottled || type == kRoomTooSmallType;
+           type == kRawMissedPort || type == kRawDamagedPort || type == kThrottled ||
+           type == kRoomTooSmallType;
 }
 
 /// Returns nothing for a counter that is fine, or of another type.
@@ -56,7 +57,8 @@ inline constexpr std::int32_t kRoomTooSmallType = 7578;
     for (const auto& [of, kind] : {std::pair{layout::counter_type::kForeignPort, Kind::kForeignDatagrams},
              {layout::counter_type::kRawOverrunPort, Kind::kRawOverrun},
              {layout::counter_type::kRawDroppedPort, Kind::kRawDropped},
-             {layout::counter_type::kRawMissedPort, Kind::kRawMissed}}) {
+             {layout::counter_type::kRawMissedPort, Kind::kRawMissed},
+             {layout::counter_type::kRawDamagedPort, Kind::kRawDamaged}}) {
         if (value > 0 && type == of) {
             return Trouble{kind}.with("port", value);
         }

@@ -131,6 +131,7 @@ enum class Kind : std::uint8_t {
     kRawOverrun,
     kRawDropped,
     kRawMissed,
+    kRawDamaged,
     kReloadFailed,
     // A driver's links. The subject is the member that runs on the driver, if there is one.
     kRoleLost,

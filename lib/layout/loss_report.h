@@ -33,6 +33,8 @@ inline constexpr std::string_view kForGood = " (lost for good)";
 inline constexpr std::string_view kSilence = " (fell silent)";
 /// An untethered subscriber was left behind, and joined again.
 inline constexpr std::string_view kSkipped = " (skipped by an untethered subscriber)";
+/// The gaps of a raw subscription. The entry counts datagrams in place of bytes.
+inline constexpr std::string_view kRaw = " (datagrams of a raw subscription)";
 }  // namespace loss_mark
 
 /// units: timestamps in ms since the epoch

@@ -30,6 +30,7 @@ struct PathRow {
         case health::Kind::kLossyPath: return "loss";
         case health::Kind::kForeignDatagrams:
         case health::Kind::kRawOverrun:
+        case health::Kind::kRawDamaged:
         case health::Kind::kRawMissed:
         case health::Kind::kRawDropped: return "plain UDP";
         case health::Kind::kThrottled: return "CPU quota";

@@ -35,7 +35,7 @@ void write_text(std::byte* entry, std::size_t offset, std::string_view text, std
 
 }  // namespace
 
-void LossEntry::record(std::int64_t bytes_lost, std::int64_t now_ms) const {
+void LossEntry::record(std::int64_t bytes_lost, std::int64_t now_ms, std::int64_t times) const {
     if (entry_ == nullptr) {
         return;
     }
@@ -44,7 +44,7 @@ void LossEntry::record(std::int64_t bytes_lost, std::int64_t now_ms) const {
         .fetch_add(bytes_lost, std::memory_order_relaxed);
     // SYNC(loss_report.count): release; publishes the sums to layout::LossReportCursor.
     base::atomic_at<std::int64_t>(entry_, loss_field::kObservationCount)
-        .fetch_add(1, std::memory_order_release);
+        .fetch_add(times, std::memory_order_release);
 }
 
 LossEntry LossReport::create(const LossSource& source, std::int64_t bytes_lost, std::int64_t now_ms) {

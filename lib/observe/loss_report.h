@@ -19,7 +19,7 @@ class LossEntry {
     explicit LossEntry(std::byte* entry) : entry_(entry) {}
 
     [[nodiscard]] bool valid() const { return entry_ != nullptr; }
-    void record(std::int64_t bytes_lost, std::int64_t now_ms) const;
+    void record(std::int64_t bytes_lost, std::int64_t now_ms, std::int64_t times = 1) const;
 
   private:
     std::byte* entry_ = nullptr;

@@ -43,12 +43,13 @@ class Binding {
     [[nodiscard]] virtual std::int32_t rcvbuf_length_default() const { return 0; }
     [[nodiscard]] virtual std::int32_t sndbuf_length_default() const { return 0; }
 
-    /// Packets that have not reached the queue's caller. A NIC counts those of all bindings.
+    /// Losses without a known place. A NIC counts those of all bindings. Each count may begin again.
     struct Losses {
-        std::uint64_t missed = 0;    ///< They found the socket or the NIC full. The count may begin again.
-        std::uint64_t too_long = 0;  ///< They were longer than the port allows, or were IP fragments.
+        std::uint64_t missed = 0;    ///< packets that found the NIC full
+        std::uint64_t too_long = 0;  ///< packets that were longer than the port allows, or were IP fragments
+        std::uint64_t outages = 0;   ///< how often the link has gone down
     };
-    /// threads: the conductor.
+    /// threads: any.
     [[nodiscard]] virtual Losses losses() const { return {}; }
 
     /// What a port without a kernel below tells of this endpoint, for a counter's label; empty: nothing.
@@ -63,6 +64,9 @@ class Binding {
     bool is_unreachable = false;
     /// The port adds the packets that send() has taken, and then found no way for. threads: its queue's.
     std::uint64_t unsent = 0;
+    /// receive() adds the datagrams that a raw socket has dropped. Their place is before the burst that it
+    /// returns, and after all earlier ones. threads: its queue's.
+    std::int64_t dropped = 0;
     /// It is a kernel's socket, through which datagrams of one length pass together (lib/decisions/0031).
     bool is_socket = false;
 

@@ -1,6 +1,7 @@
 #include "transport/raw_image.h"
 
 #include <algorithm>
+#include <bit>
 #include <utility>
 
 #include "base/plant.h"
@@ -28,8 +29,7 @@ void RawImage::on_datagram(std::span<const std::byte> datagram, std::int64_t res
         datagram = datagram.first(static_cast<std::size_t>(datagram_max_));
     }
     if (std::cmp_greater(datagram.size(), datagram_max_)) [[unlikely]] {
-        counters_.too_long.increment_relaxed();
-        return;
+        return on_loss(wire::Loss::kTooLong, 1);
     }
     if (owes_mark() && !FULMAR_PLANTED(kRawMarkLate)) [[unlikely]] {
         mark_overrun();
@@ -37,18 +37,35 @@ void RawImage::on_datagram(std::span<const std::byte> datagram, std::int64_t res
     if ((owes_mark() && !FULMAR_PLANTED(kRawMarkLate)) || !write([&](std::int64_t limit) {
             return appender_.append(limit, datagram, reserved_value);
         })) [[unlikely]] {
-        unmarked_ += FULMAR_PLANTED(kRawOverrunUntold) ? 0 : 1;
-        counters_.overruns.increment_relaxed();
+        on_loss(wire::Loss::kRing, 1);
     }
+}
+
+void RawImage::on_loss(wire::Loss loss, std::int64_t datagrams) {
+    using enum wire::Loss;
+    (loss == kRing         ? counters_.overruns
+        : loss == kTooLong ? counters_.too_long
+                           : counters_.missed)
+        .increment_relaxed(datagrams);
+    if (loss == kRing ? FULMAR_PLANTED(kRawOverrunUntold) : FULMAR_PLANTED(kRawMissedUntold)) {
+        return;
+    }
+    const unsigned bit = 1U << std::to_underlying(loss);
+    base::count(gaps_, (owed_ & bit) == 0 ? 1 : 0);
+    owed_ |= bit;
+    unmarked_[std::to_underlying(loss)] += datagrams;
 }
 
 void RawImage::mark_overrun() {
     term::ClaimedFrame mark;
-    if (write([&](std::int64_t limit) { return appender_.claim(limit, 0, mark); })) {
+    for (; owed_ != 0 && write([&](std::int64_t limit) { return appender_.claim(limit, 0, mark); });
+         owed_ &= owed_ - 1) {
+        const auto loss = static_cast<std::uint8_t>(std::countr_zero(owed_));
+        const std::int64_t count = std::exchange(unmarked_[loss], 0);
         base::store_le<std::uint8_t>(
-            mark.frame, wire::field::kFlags, wire::flag::kUnfragmented | wire::flag::kOverrun);
-        unmarked_ = FULMAR_PLANTED(kRawMarkCountsOne) ? 1 : unmarked_;
-        base::store_le(mark.frame, wire::field::kReservedValue, std::exchange(unmarked_, 0));
+            mark.frame, wire::field::kFlags, wire::flag::kUnfragmented | wire::flag::kOverrun | loss);
+        base::store_le<std::int64_t>(
+            mark.frame, wire::field::kReservedValue, FULMAR_PLANTED(kRawMarkCountsOne) ? 1 : count);
         term::abort(mark);  // It becomes padding.
     }
 }

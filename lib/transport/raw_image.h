@@ -1,14 +1,16 @@
 /// The log of one raw subscription, which is a ring from the receiver to one reader.
 ///
-/// Each datagram becomes a message. A ring that is full drops the newest datagrams, and a mark with their
-/// number precedes whatever is written next.
+/// Each datagram becomes a message. A ring that is full drops the newest datagrams. Each kind of loss gets a
+/// mark with its count, which precedes whatever is written next.
 /// threads: the receiver; the reader meets it in the log and its position counter.
 #pragma once
 
+#include <array>
 #include <cstddef>
 #include <cstdint>
 #include <span>
 
+#include "base/statistic.h"
 #include "layout/log_buffer.h"
 #include "observe/counters.h"
 #include "term/append.h"
@@ -21,6 +23,7 @@ struct RawImageCounters {
     observe::Counter receiver_position;
     observe::Counter overruns;
     observe::Counter too_long;
+    observe::Counter missed;
 };
 
 class RawImage {
@@ -35,10 +38,13 @@ class RawImage {
     [[nodiscard]] std::int64_t position() const { return appender_.position(); }
 
     void on_datagram(std::span<const std::byte> datagram, std::int64_t reserved_value);
+    void on_loss(wire::Loss loss, std::int64_t datagrams);
     /// Datagrams were lost, and the log does not say so yet.
-    [[nodiscard]] bool owes_mark() const { return unmarked_ > 0; }
-    /// Writes that mark if there is room.
+    [[nodiscard]] bool owes_mark() const { return owed_ != 0; }
+    /// Writes those marks if there is room.
     void mark_overrun();
+    /// How many marks there are in the log, or will be.  threads: any.
+    [[nodiscard]] std::uint64_t gaps() const { return base::read_count(gaps_); }
 
   private:
     template <class Append>
@@ -48,8 +54,10 @@ class RawImage {
     term::ExclusiveAppender appender_;
     const std::int32_t datagram_max_;
     const RawImageCounters counters_;
-    std::int64_t read_ = 0;      ///< the reader's position at the last look
-    std::int64_t unmarked_ = 0;  ///< units: datagrams
+    std::int64_t read_ = 0;                                       ///< the reader's position at the last look
+    unsigned owed_ = 0;                                           ///< a bit for each wire::Loss
+    std::array<std::int64_t, wire::flag::kLoss + 1> unmarked_{};  ///< by wire::Loss.  units: datagrams
+    std::uint64_t gaps_ = 0;
 };
 
 }  // namespace fulmar::transport

@@ -15,23 +15,31 @@ bool is_address(std::int64_t reserved_value) {
 
 }  // namespace
 
+/// An exclusive log is not zeroed, so after a damaged word there are frames of three terms ago.
+inline bool RawOutlet::is_sound(const std::byte* frame, std::int32_t length, std::int64_t position) const {
+    return length >= wire::kDataHeaderLength &&
+           length <= log_.term_length() - base::compute_term_offset(position, log_.term_length()) &&
+           (wire::is_padding(frame) ||
+               base::load_le<std::int32_t>(frame, wire::field::kTermId) ==
+                   static_cast<std::int32_t>(log_.initial_term_id() + (position >> log_.shift())));
+}
+
+bool RawOutlet::is_damaged_at(std::int64_t position) const {
+    const std::int32_t length = wire::frame_length_acquire(log_.at(position));
+    return length > 0 && !is_sound(log_.at(position), length, position);
+}
+
 std::size_t RawOutlet::gather(std::span<port::TxPacket, port::kBurstMax> out) {
     std::size_t count = 0;
     std::int64_t at = position_;
     for (std::size_t seen = 0; seen < out.size(); ++seen) {
         const std::byte* frame = log_.at(at);
         const std::int32_t length = wire::frame_length_acquire(frame);
-        const std::int32_t room = log_.term_length() - base::compute_term_offset(at, log_.term_length());
-        if (length < wire::kDataHeaderLength || length > room) {
+        if (!is_sound(frame, length, at)) {
             break;
         }
         const wire::DataHeader header = wire::read_data_header(frame);
         const bool is_data = header.type != wire::FrameType::kPad;
-        // An exclusive log is not zeroed, so after a damaged word there are frames of three terms ago.
-        if (is_data && header.term_id != static_cast<std::int32_t>(
-                                             log_.initial_term_id() + (at >> log_.shift()))) [[unlikely]] {
-            break;
-        }
         at += wire::align_frame(length);
         const std::int32_t payload = length - wire::kDataHeaderLength;
         const bool is_whole = (header.flags & wire::flag::kUnfragmented) == wire::flag::kUnfragmented;

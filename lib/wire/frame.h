@@ -52,6 +52,7 @@ inline constexpr std::uint8_t kUnfragmented = 0xC0;   // DATA
 inline constexpr std::uint8_t kEndOfStream = 0x20;    // DATA heartbeats
 inline constexpr std::uint8_t kRevoked = 0x10;        // DATA heartbeats
 inline constexpr std::uint8_t kOverrun = 0x08;        // PAD, ours: the reserved value counts lost datagrams
+inline constexpr std::uint8_t kLoss = 0x07;           // PAD with kOverrun: a Loss
 inline constexpr std::uint8_t kSendSetup = 0x80;      // SM
 inline constexpr std::uint8_t kSmEndOfStream = 0x40;  // SM
 inline constexpr std::uint8_t kSendResponse = 0x80;   // SETUP
@@ -224,7 +225,15 @@ inline void frame_length_release(std::byte* frame, std::int32_t length) {
 [[nodiscard]] inline bool is_padding(const std::byte* frame) {
     return base::load_le<std::uint16_t>(frame, field::kType) == static_cast<std::uint16_t>(FrameType::kPad);
 }
-/// Returns whether a padding frame marks the overrun of a raw subscription.
+/// Where a raw subscription has lost datagrams. Recordings store these numbers. The count of kPort is an
+/// upper bound, and that of kLink is 0.
+enum class Loss : std::uint8_t { kRing, kSocket, kTooLong, kPort, kLink };
+
+[[nodiscard]] inline Loss loss_of(const std::byte* mark) {
+    return static_cast<Loss>(base::load_le<std::uint8_t>(mark, field::kFlags) & flag::kLoss);
+}
+
+/// Returns whether a padding frame marks a loss of a raw subscription.
 [[nodiscard]] inline bool is_overrun(const std::byte* padding) {
     return (base::load_le<std::uint8_t>(padding, field::kFlags) & flag::kOverrun) != 0;
 }

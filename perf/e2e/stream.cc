@@ -230,7 +230,11 @@ class Subscriber {
         SubscriptionHandlers handlers;
         if (options_.is_raw_channel) {
             handlers.on_available_image = [this](Image& image) {
-                image.on_gap([this](const Gap& gap) { overruns_ += gap.datagrams(); });
+                image.on_gap([this, &image](const Gap& gap) {
+                    overruns_ += wire::loss_of(image.log().at(gap.position)) == wire::Loss::kRing
+                                     ? gap.datagrams()
+                                     : 0;
+                });
             };
         }
         auto added = node_.client().add_subscription(options_.channel, options_.stream, std::move(handlers));

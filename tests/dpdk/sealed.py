@@ -46,7 +46,7 @@ class Sealed(SystemTest):
             await_that(lambda links=links: 'repeated' in links.refusals(), 'a refused duplicate')
             self.assertEqual([links[kind] for kind in (LINKS_UP, HANDSHAKES, PLAIN_PACKETS)], [1, 1, 0])
             self.assertNotIn('bad-tag', links.refusals())
-            self.assertEqual(driver.stop(), 0, driver.output())
+            self.assertEqual(driver.stop_driver(), 0, driver.output())
 
     def test_memif_with_one_queue(self):
         self.check(self.memif(), 1)

@@ -389,7 +389,7 @@ def check_same(bench, figures):
         driver = bench.fulmard('--port', 'udp', '--threading', 'shared', '-Daeron.term.buffer.sparse.file=true',
                                name=f'ours{number}')
         ours = record(driver, scenario, endpoint)
-        need(driver.stop() == 0, driver.output())
+        need(driver.stop_driver() == 0, driver.output())
         differing = [f'-{line}' for line in theirs if line not in ours]
         differing += [f'+{line}' for line in ours if line not in theirs]
         need(not differing, f'{name} (- stock, + ours):\n' + '\n'.join(differing))

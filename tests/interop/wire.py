@@ -112,7 +112,7 @@ def check_wire(bench, figures, loss):
             figures['cping on ours, cpong on stock'] = ping_pong(
                 bench, ours.dir, theirs.dir, to_theirs, back, 3020, 10_000, ns_ours, ns_stock)
         dissect(capture, figures, loss)
-        need(ours.stop() == 0, f'our driver: {ours.output()}')
+        need(ours.stop_driver() == 0, f'our driver: {ours.output()}')
 
 
 CHECKS = {

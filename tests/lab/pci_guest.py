@@ -76,7 +76,7 @@ class Pair:
 
     def close(self):
         drivers, self.drivers = self.drivers, []
-        codes = [driver.stop() for driver in drivers]
+        codes = [driver.stop_driver() for driver in drivers]
         assert not any(codes), [driver.output() for driver in drivers]
 
     def echo(self):

@@ -211,7 +211,7 @@ class Bond(Scenario):
         self.bond.await_line(f'{self.cards[0]}: the card was removed', 6)
         self.flows()
         self.await_counter('device-gone', 1)
-        assert self.bond.stop() == 0, self.bond.output()
+        assert self.bond.stop_driver() == 0, self.bond.output()
 
 
 def play_scenario(host, number, kind, ends):

@@ -354,10 +354,9 @@ TEST_CASE_FIXTURE(RequesterScene, "requester: its end sends the requests that wa
 TEST_CASE_FIXTURE(RequesterScene, "requester: its end outlasts the timeouts of its requests") {
     Teller& teller = open_teller();
     teller.ask("xy", teller.polled_at);
-    int ordered = 0;
-    teller.gateway.redirect([&](const Answer& end) { ordered += end.is_in_order ? 1 : 0; });
-    settle(teller);
-    CHECK(ordered == 2);
+    const auto step = [this] { return (void)run_until([] { return false; }, milliseconds(1)), now(); };
+    CHECK(teller.gateway.deliver(now(), seconds(5), step) == "");
+    CHECK(run_until([&] { return handled() == "xy"; }, seconds(1)));
 }
 
 /// Its publications outlast their receivers' silence for as long as they do by default.
@@ -403,6 +402,14 @@ TEST_CASE_FIXTURE(RequesterScene, "gateway: its end waits for the order, and rep
         gateway.reset();
         CHECK(error.empty());
         CHECK(run_until([&] { return handled().size() == 60 * message.size(); }, seconds(2)));
+    }
+    SUBCASE("after the end of its driver's client") {
+        REQUIRE(gateway->send(bytes_of('z')));
+        client->close();
+        (void)gateway->poll(client->now(), [](const Sequenced&) {});
+        REQUIRE(gateway->error());
+        gateway.reset();
+        CHECK(error.find("from number 1 on may not be in the order") != std::string::npos);
     }
     SUBCASE("without a cluster") {
         for (int id = 0; id < kMembers; ++id) {

@@ -74,6 +74,7 @@ constexpr std::array kRaw{
     PlantRow{Plant::kRawAnsweredEarly, "raw-answered-early",
         "a subscription is answered before the receiver serves it"},
     PlantRow{Plant::kRawOverrunUntold, "raw-overrun-untold", "an overrun gets no mark"},
+    PlantRow{Plant::kRawMissedUntold, "raw-missed-untold", "a loss before the ring gets no mark"},
     PlantRow{Plant::kRawMarkWaits, "raw-mark-waits", "a mark is written only when another datagram comes"},
     PlantRow{Plant::kRawMarkLate, "raw-mark-late", "a mark follows the next datagram"},
     PlantRow{Plant::kRawMarkCountsOne, "raw-mark-counts-one",

@@ -223,6 +223,14 @@ void SimNet::land(SimPort& port, const Flight& flight) {
     if (!std::ranges::all_of(
             takers_, [this](const SimBinding* taker) { return taker->queue->has_room(takers_.size()); })) {
         ++counts_[Count::queue_full];
+        std::erase_if(takers_, [](const SimBinding* taker) { return !taker->is_raw; });
+        if (observer_ != nullptr && !takers_.empty()) {
+            observer_->on_reached(
+                {flight.host, flight.order, flight.source, flight.to, {}, takers_.size(), true});
+        }
+        for (SimBinding* taker : takers_) {
+            taker->queue->deliver({taker, flight.source, 0, 0, flight.order, true});
+        }
         give_back(flight.buffer);
         return;
     }

@@ -37,9 +37,10 @@ class PacketObserver {
         port::Endpoint source;
         port::Endpoint to;
         std::span<const std::byte> bytes;
-        std::size_t copies;  ///< Each binding that takes it has one. It may be 0.
+        std::size_t copies;       ///< Each binding that takes it has one. It may be 0.
+        bool is_dropped = false;  ///< The queue was full, so each binding only learns of the loss.
     };
-    /// A packet has reached a host's port, and no full queue has dropped it.
+    /// A packet has reached a host's port. One that a full queue has dropped counts only for raw bindings.
     virtual void on_reached(const Arrival& /*arrival*/) {}
     /// A queue gives one copy of that packet to its agent.
     virtual void on_handed(int /*host*/, std::uint64_t /*id*/) {}

@@ -18,11 +18,15 @@ bool SimBinding::accepts(const port::Endpoint& source) const {
 
 SimQueue::~SimQueue() {
     for (const Waiting& packet : waiting_) {
-        port_.net().give_back(packet.buffer);
+        discard(packet);
     }
     for (const std::uint32_t buffer : lent_) {
         port_.net().give_back(buffer);
     }
+}
+
+void SimQueue::discard(const Waiting& packet) {
+    packet.is_dropped ? (void)--dropped_ : port_.net().give_back(packet.buffer);
 }
 
 void SimQueue::add(port::Binding& binding) {
@@ -39,7 +43,7 @@ void SimQueue::forget(const SimBinding& binding) {
         if (packet.binding != &binding) {
             return false;
         }
-        port_.net().give_back(packet.buffer);
+        discard(packet);
         return true;
     });
 }
@@ -49,10 +53,17 @@ std::size_t SimQueue::receive(Instant /*now*/, std::span<port::RxPacket> out) {
     std::size_t filled = 0;
     while (filled < out.size() && !waiting_.empty()) {
         const Waiting& packet = waiting_.front();
-        out[filled++] = {
-            port_.net().bytes_of(packet.buffer), packet.length, packet.source, packet.binding, nullptr};
-        lent_.push_back(packet.buffer);
-        stats_.rx_bytes += packet.length;
+        if (!packet.is_dropped) {
+            out[filled++] = {
+                port_.net().bytes_of(packet.buffer), packet.length, packet.source, packet.binding, nullptr};
+            lent_.push_back(packet.buffer);
+            stats_.rx_bytes += packet.length;
+        } else if (filled == 0) {
+            ++packet.binding->dropped;
+            discard(packet);
+        } else {
+            break;
+        }
         if (PacketObserver* observer = port_.net().observer_) {
             observer->on_handed(port_.host(), packet.id);
         }
@@ -73,7 +84,7 @@ void SimQueue::release(std::span<const port::RxPacket> packets) {
 }
 
 bool SimQueue::has_room(std::size_t packets) const {
-    return waiting_.size() + lent_.size() + packets <= port_.net().options().queue_capacity;
+    return waiting_.size() - dropped_ + lent_.size() + packets <= port_.net().options().queue_capacity;
 }
 
 std::size_t SimQueue::send(Instant /*now*/, std::span<const port::TxPacket> packets) {

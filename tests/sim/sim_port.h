@@ -20,7 +20,11 @@ class SimQueue;
 class SimBinding final : public port::Binding {
   public:
     SimBinding(SimPort& port, const port::BindRequest& request, port::Endpoint local)
-        : port_(port), local_(local), remote_(request.remote), source_(request.source) {}
+        : is_raw(request.is_raw),
+          port_(port),
+          local_(local),
+          remote_(request.remote),
+          source_(request.source) {}
     ~SimBinding() override;
     [[nodiscard]] port::Endpoint local() const override { return local_; }
     void move_remote(const port::Endpoint& remote) override {
@@ -31,6 +35,7 @@ class SimBinding final : public port::Binding {
     [[nodiscard]] bool accepts(const port::Endpoint& source) const;
 
     SimQueue* queue = nullptr;
+    const bool is_raw;
 
   private:
     SimPort& port_;
@@ -58,16 +63,23 @@ class SimQueue final : public port::PacketQueue {
         std::uint32_t buffer;
         std::uint32_t length;
         std::uint64_t id;
+        bool is_dropped = false;  ///< It has no buffer, and a raw binding learns of it in this place.
     };
     [[nodiscard]] bool has_room(std::size_t packets) const;
     /// Takes the buffer over.
-    void deliver(const Waiting& packet) { waiting_.push_back(packet); }
+    void deliver(const Waiting& packet) {
+        waiting_.push_back(packet);
+        dropped_ += packet.is_dropped ? 1 : 0;
+    }
     void forget(const SimBinding& binding);
     void count_no_binding() { ++stats_.rx_no_binding; }
 
   private:
+    void discard(const Waiting& packet);
+
     SimPort& port_;
     std::deque<Waiting> waiting_;
+    std::size_t dropped_ = 0;  // of those
     std::vector<std::uint32_t> lent_;
     port::QueueStats stats_;
 };

@@ -56,7 +56,7 @@ class AfPacket(SystemTest):
         self.assertEqual(json_lines(ping.stdout)[-1]['messages'], 50)
         pong.stop()
         for driver in (self.a, self.b):
-            self.assertEqual(driver.stop(), 0, driver.output())
+            self.assertEqual(driver.stop_driver(), 0, driver.output())
             self.assertEqual(driver.stderr, '')
 
     def test_a_subscription_receives_by_two_ways(self):

@@ -123,7 +123,7 @@ class ArchiveDamage(ArchiveTest):
         self.assertEqual(self.verb('replay', '0', '--from', str(20 * FRAME)).stdout, numbers(21, 30))
 
     def test_without_checksums_a_topics_replay_goes_on_at_the_next_term(self):
-        self.archive('archive', None, '--topics', 't.channel=aeron:ipc?term-length=64k')
+        self.archive('archive', None, '--topics', 't.channel=aeron:ipc?term-length=64k', '--require-checksums', 'false')
         writer = self.start([FULMAR, 'pub', '--dir', self.dir, '--topic', 't'], stdin=-1)
         writer.send(numbers(1, 2000))
         writer.child.stdin.close()
@@ -132,14 +132,11 @@ class ArchiveDamage(ArchiveTest):
         self.flip('0-0.rec', 10 * FRAME + 8)  # the frame's offset in its term
         self.assertEqual(self.verb('replay', '--topic', 't', status=1).stdout, numbers(1, 10) + numbers(1025, 2000))
 
-    def test_a_topic_that_has_lost_its_checksums_is_read_and_listed_as_damaged(self):
+    def test_a_topic_that_has_lost_its_checksums_is_not_read_and_listed_as_damaged(self):
         self.topic_of_small_blocks(30)
         os.remove(f'{self.scratch}/archive/0-0.crc')
-        self.assertEqual(self.verb('replay', '--topic', 't').stdout, numbers(1, 30))
-        self.assertIn('has lost checksums', self.lines('list')[0]['damage'])
-        self.flip('0-0.rec', 10 * FRAME + 8)
-        self.verb('replay', '--topic', 't', status=1)
-        self.assertIn(f'damaged from {10 * FRAME} to', self.lines('list')[0]['damage'])
+        self.assertEqual(self.verb('replay', '--topic', 't', status=1).stdout, '')
+        self.assertIn('lacks their checksums', self.lines('list')[0]['damage'])
 
     def test_what_was_damaged_while_no_archive_ran_is_named_by_the_list(self):
         archive = self.archive()

@@ -73,7 +73,7 @@ class Links(SystemTest):
             self.shows('has lost a link')
             self.ip(self.ns_b, f'link set b{number} up')
         await_counter(self.a, 'links-lost', 0)
-        self.assertEqual(self.a.stop(), 0, self.a.output())
+        self.assertEqual(self.a.stop_driver(), 0, self.a.output())
 
     def test_active_backup_keeps_a_group_behind_a_switch(self):
         self.ip(self.ns_b, 'link add switch type bridge', 'link set b0 master switch', 'link set b1 master switch',

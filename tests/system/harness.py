@@ -233,6 +233,11 @@ class Process:
             self.child.send_signal(signal.SIGTERM)
         return self.wait(seconds)
 
+    def stop_driver(self):
+        """As stop(), for a driver whose peers may be gone without having confirmed all. Its report of that counts as 0."""
+        status = self.stop()
+        return 0 if status == 1 and 'bytes that no receiver has confirmed' in self.stderr else status
+
     def finish(self):
         """For children that a test leaves running: asks them to end, so that a leak check runs, and insists."""
         if self.child.poll() is None:

@@ -28,6 +28,13 @@ class Lifecycle(SystemTest):
         self.assertEqual(sub.wait(), 0, sub.output())
         self.assertIn('found', sub.stdout)
 
+    def test_pub_fails_at_an_input_that_it_cannot_read(self):
+        driver = self.driver()
+        self.start([FULMAR, 'sub', '--dir', driver.dir, '--channel', 'aeron:ipc'])
+        for feed, words in ('</', 'after 0 lines: Is a directory'), ('< <(seq 2; head -c 20M /dev/zero)', 'after 2 lines'):
+            pub = run(['bash', '-c', f'exec "$@" {feed}', 'bash', FULMAR, 'pub', '--dir', driver.dir, '--channel', 'aeron:ipc'])
+            self.assert_refused(pub, 1, words)
+
     def test_sigint_ends_it_too(self):
         driver = self.driver()
         driver.child.send_signal(signal.SIGINT)

@@ -1,4 +1,5 @@
 """Raw channels of fulmard on each kind of port, against the kernel sockets of another namespace."""
+import re
 import signal
 import subprocess
 import sys
@@ -119,6 +120,7 @@ class Sockets(SystemTest):
             self.assertEqual(reader.stdout, 'end\n')
             await_that(lambda: self.total(7104) >= 2, "the port's count of dropped packets")
         self.await_trouble('raw_dropped')
+        await_that(lambda: ('too long' if self.KIND == 'udp' else 'may have lost up to') in reader.stderr, 'a gap', 30, reader)
 
     def test_a_message_without_a_route_is_counted(self):
         self.open()
@@ -147,7 +149,7 @@ class Sockets(SystemTest):
         await_that(lambda: 'has lost 36 datagrams' in reader.stderr and len(reader.stdout.splitlines()) == 64,
                    'a gap', 30, reader)
 
-    def test_what_a_stopped_driver_misses_is_counted(self):
+    def test_what_a_stopped_driver_misses_is_a_gap(self):
         self.open()
         reader = self.sub(raw(OURS, '|term-length=64m'))
         self.ours.child.send_signal(signal.SIGSTOP)
@@ -156,6 +158,15 @@ class Sockets(SystemTest):
         self.await_trouble('raw_missed')
         # A port also misses the kernel's own packets.
         await_that(lambda: 20000 <= self.total(MISSED) + len(reader.stdout.splitlines()) < 20020, 'all are accounted for')
+        words = 'has lost' if self.KIND == 'udp' else 'may have lost up to'
+
+        def told():
+            return [int(count) for count in re.findall(rf'{words} (\d+) datagrams', reader.stderr)]
+        await_that(lambda: sum(told()) == self.total(MISSED), 'gaps, although no datagram follows', 30, reader)
+        await_that(lambda: [(line['kind'], line['count'], line['datagrams_lost'])
+                            for line in json_lines(self.ours.fulmar('loss', '--json').stdout)] ==
+                   [('raw', len(told()), sum(told()))], 'the loss report')
+        self.assertEqual(reader.stop(), 1)
 
     def test_a_killed_reader_leaves_nothing_behind(self):
         self.open()
@@ -176,8 +187,10 @@ class Sockets(SystemTest):
 
     def test_a_link_that_returns(self):
         self.open()
-        reader = self.sub(raw(GROUP))
+        reader, direct = self.sub(raw(GROUP)), self.sub(raw(OURS))
         self.ip(self.venue, 'link', 'set', self.their_interface, 'down')
+        for each in reader, direct:
+            await_that(lambda: 'its link was down' in each.stderr, 'a gap', 30, each)
         self.ip(self.venue, 'link', 'set', self.their_interface, 'up')
         await_that(lambda: self.send(GROUP, '[b"back"]') or 'back' in reader.stdout, 'a datagram', 30, reader)
 

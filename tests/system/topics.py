@@ -91,6 +91,35 @@ class Topics(ArchiveTest):
         self.assertEqual(list(dict.fromkeys(read.stdout.split())), ['first', 'second', 'third'])
         self.assertEqual(read.stderr.count('datagrams may be missing'), 2, read.stderr)
 
+    def test_what_the_socket_of_a_raw_topic_drops_is_a_gap_in_its_place(self):
+        address = ('127.0.0.1', udp_port())
+        table = self.table(f'[topics.t]\nchannel = "aeron:udp?endpoint={address[0]}:{address[1]}|raw=true|so-rcvbuf=128k"\n')
+        archive = self.archive('archive', None, '--config', table)
+        feed = self.enterContext(socket.socket(socket.AF_INET, socket.SOCK_DGRAM))
+
+        def has_recorded(word):
+            return feed.sendto(word, address) and any(word in path.read_bytes() for path in pathlib.Path(
+                self.scratch, 'archive').glob('*.rec'))
+        await_that(lambda: has_recorded(b'first'), 'the recording')
+        archive.child.send_signal(signal.SIGSTOP)
+        for number in range(3000):
+            feed.sendto(b'%d' % number, address)
+        archive.child.send_signal(signal.SIGCONT)
+        await_that(lambda: has_recorded(b'last'), 'a later datagram')
+        await_that(lambda: self.summary()['gaps'] > 0, 'the count of gaps')
+
+        def replay():
+            return json_lines(run([FULMAR, 'archive', 'replay', '--dir', self.dir, '--topic', 't', '--json']).stdout)
+        await_that(lambda: any(line.get('message') == 'last' for line in replay()), 'the replay')
+        lines = [line for line in replay() if line.get('message') != 'first']
+        place = [line.get('cause') for line in lines].index('OVERRUN')
+        self.assertEqual([int(line['message']) for line in lines[:place]], list(range(place)))
+        self.assertGreaterEqual(lines[place]['length'], 3000 - place)
+        gaps = self.summary()['gaps']
+        self.assertEqual(archive.stop(), 0)
+        self.archive('archive', None, '--config', table)
+        await_that(lambda: self.summary()['gaps'] == gaps + 1, 'the stored count, and the outage')
+
     def test_an_archive_outlives_a_frozen_disk(self):
         disk = freezable_disk(self)
         driver = self.driver('--port', 'udp')
@@ -101,11 +130,14 @@ class Topics(ArchiveTest):
                        if line.get('type') == CLIENT_HEARTBEAT)
         subprocess.run(['fsfreeze', '--freeze', disk], check=True)
         try:
+            # The archive enters a stray request into the errors of its mark file.
+            driver.fulmar('pub', '--channel', 'aeron:ipc?term-length=64k', '--stream', 10, '--message', 'hello')
             frozen_ms = heartbeat_ms()
             await_that(lambda: heartbeat_ms() > frozen_ms + 3000, "the archive's heartbeats", 9)
         finally:
             subprocess.run(['fsfreeze', '--unfreeze', disk], check=True)
         self.write('thawed\n')
+        await_that(lambda: any(pathlib.Path(disk, 'archive/archive-mark.dat').read_bytes()[8192:]), 'the error in the mark file')
 
     def test_a_reader_starts_at_a_time_or_a_cursor(self):
         self.archive('archive', None, '--topic', 't')
@@ -195,7 +227,7 @@ class Topics(ArchiveTest):
         self.assertEqual(int(lines[-1]['message']), 5000)
 
     def test_a_reader_gets_nothing_whose_checksum_is_lost(self):
-        table = self.table('require-checksums = true\n[topics.t]\nchannel = "aeron:ipc?term-length=64k"\n')
+        table = self.table('[topics.t]\nchannel = "aeron:ipc?term-length=64k"\n')
         archive = self.archive('archive', None, '--config', table)
         self.write(numbers(1, 5000, 1000))
         os.remove(f'{self.scratch}/archive/0-{1 << 20}.crc')
@@ -210,6 +242,10 @@ class Topics(ArchiveTest):
         self.assertEqual(verified.returncode, 1, verified.output())
         for name in f'0-{1 << 20}.crc', f'0-{3 << 20}.':
             self.assertIn(name, verified.stdout)
+        repaired = run([FULMAR, 'archive', 'repair', '0', '--new-checksums', '--archive-dir', f'{self.scratch}/archive'])
+        self.assertEqual(repaired.returncode, 0, repaired.output())
+        self.archive('archive', None, '--config', table)
+        self.assertEqual(self.read().stdout, numbers(1, 5000, 1000))
 
     def test_retention_bounds_the_disk_and_leaves_a_gap(self):
         table = self.table('[topics.t]\nchannel = "aeron:ipc?term-length=64k"\nkeep-bytes = "1m"\n')

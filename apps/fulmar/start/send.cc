@@ -2,15 +2,14 @@
 #include <array>
 #include <fmt/format.h>
 #include <fmt/ranges.h>
-#include <iostream>
 #include <memory>
 #include <nlohmann/json.hpp>
 #include <optional>
-#include <poll.h>
 #include <unistd.h>
 
 #include "apps/fulmar/cluster/member_options.h"
 #include "apps/fulmar/cluster/tool_client.h"
+#include "apps/fulmar/line_input.h"
 #include "apps/fulmar/sbe_json.h"
 #include "apps/fulmar/sbe_schema.h"
 #include "apps/fulmar/start/json_sbe.h"
@@ -71,17 +70,10 @@ class Sender {
         }
     }
 
-    /// Returns false if a signal comes first. The gateway keeps its name meanwhile.
-    bool await_input() {
-        for (pollfd input{STDIN_FILENO, POLLIN, 0}; !stop_requested();) {
-            if (std::cin.rdbuf()->in_avail() > 0 ||
-                ::poll(&input, 1, static_cast<int>(kSignalLook.ns / 1'000'000)) > 0) {
-                return true;
-            }
-            while (requester_ && requester_->poll() > 0) {
-            }
+    /// The gateway keeps its name while the input is silent.
+    void keep_alive() {
+        while (requester_ && requester_->poll() > 0) {
         }
-        return false;
     }
 
   private:
@@ -171,19 +163,26 @@ class Sender {
 };
 
 int send_lines(Sender& sender) {
-    std::ios::sync_with_stdio(false);  // The stream then tells how much it has read ahead.
-    std::string line;
-    for (std::uint64_t number = 1; sender.await_input() && std::getline(std::cin, line); ++number) {
+    LineInput input;
+    for (std::uint64_t number = 1;; ++number) {
+        const auto next = input.next([&sender] { sender.keep_alive(); });
+        if (!next) {
+            return report("send", next.error());
+        }
+        if (!*next) {
+            break;
+        }
+        std::string_view line = **next;
         if (const base::TextMark mark = base::find_text_mark(line); number == 1 && mark.length > 0) {
             if (mark.encoding != "UTF-8") {
                 return report("send",
                     {ErrorCode::kGeneric, fmt::format("the input is {}: save it as UTF-8", mark.encoding)},
                     kExitUsage);
             }
-            line.erase(0, mark.length);
+            line.remove_prefix(mark.length);
         }
         if (line.ends_with('\r')) {
-            line.pop_back();
+            line.remove_suffix(1);
         }
         if (const int status = line.empty() ? kExitPass : sender.send(line, fmt::format("line {}: ", number));
             status != kExitPass) {

@@ -39,6 +39,11 @@ class Loop {
     void wait(const Pin& caller, Instant deadline);
     /// The same inside an open or a call, which also gives way to a close of another object.
     void pause(const Pin& caller, Instant deadline);
+    /// Idles inside a close, which nothing interrupts. The program's next wait does not sleep.
+    void idle_in_close(int work, Instant due) {
+        client_.waiter().idle(work, earlier(due, now() + kDriverLook));
+        has_work_ = true;
+    }
     [[nodiscard]] bool may_block();
     /// Waits for the driver, and with `for_members` also for a route to them. Returns the channel for those.
     /// errors: it raises as pause() does, and at the deadline.

@@ -36,7 +36,7 @@ class ClusterObject final : public LoopObject {
     static constexpr Kind kKind = Kind::kCluster;
 
     ClusterObject(std::shared_ptr<Loop> owner, const Options& given, const Pin& caller)
-        : LoopObject(kKind, std::move(owner)) {
+        : LoopObject(kKind, std::move(owner)), linger_(given.linger()) {
         ClusterClientOptions options = options_of(given);
         options.egress_channel =
             loop()->await_driver(caller, loop()->now() + loop()->connect_timeout(), true);
@@ -45,6 +45,9 @@ class ClusterObject final : public LoopObject {
         while (!(session_ = connected(connecting->poll()))) {
             loop()->pause(caller, loop()->now() + base::kUnsteadyLook);
         }
+    }
+    ~ClusterObject() override {
+        (void)guarded([this] { deliver(); });
     }
 
     fulmar_status ask(std::span<const std::byte> bytes, Asking asking, std::uint64_t* number) {
@@ -73,6 +76,7 @@ class ClusterObject final : public LoopObject {
         if (batch_.is_empty() && !session_->is_open()) {
             raise_end();
         }
+        unshown_losses_ = 0;
         return batch_.show();
     }
 
@@ -81,6 +85,21 @@ class ClusterObject final : public LoopObject {
     }
 
   private:
+    void deliver() {
+        for (Instant progress_at = loop()->now();
+             session_->is_open() && session_->open_commands() > 0 && loop()->now() - progress_at < linger_;) {
+            const std::size_t before = session_->open_commands();
+            const int work = session_->poll();
+            progress_at = session_->open_commands() < before ? loop()->now() : progress_at;
+            loop()->idle_in_close(work, next_due(loop()->now()));
+        }
+        session_->close();
+        if (unshown_losses_ > 0) {
+            report_left("the session closes, and " + std::to_string(unshown_losses_) +
+                        " of its commands may not be applied: await their outcomes first to learn which");
+        }
+    }
+
     ClusterClientOptions options_of(const Options& given) {
         ClusterClientOptions options{.ingress_endpoints = loop()->sequencer().members,
             .message_timeout = loop()->connect_timeout(),
@@ -107,6 +126,7 @@ class ClusterObject final : public LoopObject {
         if (asking == Asking::kCommand && reply.outcome != ClusterOutcome::kOk) {
             const bool is_applied = reply.outcome == ClusterOutcome::kForgotten;
             kind = FULMAR_TIMED_OUT;
+            unshown_losses_ += is_applied ? 0 : 1;
             end.cause = is_applied ? std::max<std::uint64_t>(position, 1) : 0;
             why = is_applied ? "the command was applied, but the cluster no longer has its reply"
                              : "the session has ended before the reply, so the command may have been applied";
@@ -122,6 +142,8 @@ class ClusterObject final : public LoopObject {
             session_->end_reason());
     }
 
+    const Duration linger_;
+    std::size_t unshown_losses_ = 0;  // the commands in batch_ that may not be applied
     std::shared_ptr<Client> client_;
     Batch batch_;
     std::string trouble_;  // the last
@@ -138,8 +160,8 @@ fulmar_status fulmar_cluster_open(
     return guarded([&] {
         auto& handle = result(cluster);
         const Use<ClientObject> use(client);
-        open_handle(
-            std::make_unique<ClusterObject>(use->loop(), Options(options, {"term-length"}), use.pin()),
+        open_handle(std::make_unique<ClusterObject>(
+                        use->loop(), Options(options, {"term-length", "linger"}), use.pin()),
             handle);
     });
 }

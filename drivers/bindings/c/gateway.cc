@@ -63,7 +63,21 @@ class GatewayObject final : public LoopObject {
         : LoopObject(kKind, std::move(owner)),
           gateway_(options_of(given),
               static_cast<std::uint64_t>(loop()->now().ns) * static_cast<std::uint64_t>(::getpid()),
-              resumption_of(given)) {}
+              resumption_of(given)),
+          linger_(given.linger()) {}
+    ~GatewayObject() override {
+        const auto step = [this] {
+            const int work = serve();
+            loop()->idle_in_close(work, next_due(loop()->now()));
+            return loop()->now();
+        };
+        (void)guarded([&] {
+            if (const std::string line = gateway_.deliver(loop()->now(), linger_, step, unshown_losses_);
+                !line.empty()) {
+                report_left(line);
+            }
+        });
+    }
 
     void await_opening(const Pin& caller) {
         const Instant deadline = loop()->now() + loop()->connect_timeout();
@@ -132,6 +146,7 @@ class GatewayObject final : public LoopObject {
             raise_if_ended();
         }
         shown_place_ = place_;
+        unshown_losses_ = 0;
         return batch_.show();
     }
 
@@ -187,7 +202,7 @@ class GatewayObject final : public LoopObject {
         client_ = loop()->client().get();
     }
 
-    void serve() {
+    int serve() {
         const Instant now = loop()->now();
         if (!gateway_.has_client() && now >= look_at_) [[unlikely]] {
             look_at_ = now + Loop::kDriverLook;
@@ -199,8 +214,10 @@ class GatewayObject final : public LoopObject {
                 on_trouble(channel.error().message);
             }
         }
-        loop()->add_work(gateway_.poll(now));
+        const int work = gateway_.poll(now);
+        loop()->add_work(work);
         place_ = gateway_.bookmark();
+        return work;
     }
 
     void raise_if_ended() const {
@@ -239,6 +256,7 @@ class GatewayObject final : public LoopObject {
         end.number = number;
         if (number != awaited_) {
             (void)batch_.add(end, &place_);
+            unshown_losses_ += answer || answer.is_in_order ? 0 : 1;
         } else {
             // Earlier messages may still wait for a poll, and a bookmark must not pass those.
             (void)called_.add(end, batch_.is_empty() ? &(shown_place_ = place_) : &shown_place_);
@@ -251,6 +269,8 @@ class GatewayObject final : public LoopObject {
     Bookmark place_;        // after what was added to a batch
     Bookmark shown_place_;  // after what the program has seen
     LastingGateway gateway_;
+    const Duration linger_;
+    std::size_t unshown_losses_ = 0;  // the ends in batch_ that are not in the order
     std::uint64_t taken_ = 0;
     std::uint64_t awaited_ = 0;
     Instant look_at_{};
@@ -277,8 +297,8 @@ fulmar_status fulmar_gateway_open(
         auto& handle = result(gateway);
         const Use<ClientObject> use(client);
         auto opened = std::make_unique<GatewayObject>(use->loop(),
-            Options(
-                options, {"name", "application", "shares-name", "receives", "bookmark", "from", "reads"}));
+            Options(options,
+                {"name", "application", "shares-name", "receives", "bookmark", "from", "reads", "linger"}));
         opened->await_opening(use.pin());
         open_handle(std::move(opened), handle);
     });

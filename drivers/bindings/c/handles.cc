@@ -2,9 +2,11 @@
 
 #include <array>
 #include <chrono>
+#include <cstdio>
 #include <string>
 #include <thread>
 
+#include "base/finally.h"
 #include "base/owning_process.h"
 
 namespace fulmar::c {
@@ -22,6 +24,7 @@ constexpr std::uintptr_t kSlots = 4096;
 constexpr std::chrono::microseconds kClosePause(50);
 
 constinit std::array<Pin::Slot, kSlots> slots;
+constinit thread_local std::string* left_by_close = nullptr;
 
 Pin::Slot& slot_of(const void* handle) {
     return slots[reinterpret_cast<std::uintptr_t>(handle) % kSlots];
@@ -109,4 +112,28 @@ void close_handle(const void* handle, Kind kind) {
     turnstile->leave();
 }
 
+void report_left(const std::string& line) {
+    if (left_by_close != nullptr) {
+        left_by_close->append(left_by_close->empty() ? "" : "; ").append(line);
+    } else {
+        (void)std::fputs(("fulmar: " + line + "\n").c_str(), stderr);
+    }
+}
+
 }  // namespace fulmar::c
+
+fulmar_status fulmar_close(void* handle) {
+    using namespace fulmar::c;
+    return guarded([&] {
+        std::string left;
+        left_by_close = &left;
+        const fulmar::base::Finally leave([] { left_by_close = nullptr; });
+        using enum Kind;
+        for (const Kind kind : {kClient, kGateway, kCluster, kPublication, kSubscription}) {
+            close_handle(handle, kind);
+        }
+        return left.empty()
+                   ? FULMAR_OK
+                   : refuse(FULMAR_FAILED, left + "; see \"A close reports what is left\" in CHANGELOG.md");
+    });
+}

@@ -5,6 +5,7 @@
 
 #include <cstdint>
 #include <memory>
+#include <string>
 
 #include "drivers/bindings/c/errors.h"
 #include "drivers/bindings/c/slot.h"
@@ -86,5 +87,7 @@ void open_handle(std::unique_ptr<Object> object, Handle*& handle) {
 }
 /// Waits for the calls that use the object, and destroys it. It does nothing if the handle is not valid.
 void close_handle(const void* handle, Kind kind);
+/// A destructor reports messages that may be lost. fulmar_close() fails with the line. Other closes print it.
+void report_left(const std::string& line);
 
 }  // namespace fulmar::c

@@ -24,6 +24,10 @@ class Options {
     [[nodiscard]] std::optional<std::uint64_t> count(const std::string& name) const;
     [[nodiscard]] std::optional<std::int64_t> size(const std::string& name) const;
     [[nodiscard]] std::optional<Duration> time(const std::string& name) const;
+    /// How long a close waits without progress.
+    [[nodiscard]] Duration linger() const {
+        return text("linger") == "0s" ? Duration{} : time("linger").value_or(seconds(5));
+    }
 
     [[noreturn]] void refuse_value(const std::string& name, std::string_view advice) const;
 

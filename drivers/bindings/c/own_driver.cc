@@ -8,6 +8,7 @@
 #include <unistd.h>
 #include <utility>
 
+#include "drivers/bindings/c/handles.h"
 #include "drivers/client_runtime/private_driver.h"
 #include "drivers/driver_runtime/media_driver.h"
 
@@ -81,7 +82,7 @@ std::optional<std::string> OwnDriver::look_for_late_driver(Instant now) {
 void OwnDriver::end() {
     const std::lock_guard guard(mutex_);
     if (const std::int64_t left = std::exchange(drains_, false) ? driver_->drain() : 0; left > 0) {
-        print(drivers::undelivered_text(left));
+        report_left(drivers::undelivered_text(left));
     }
     driver_->close();
 }

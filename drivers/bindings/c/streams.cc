@@ -58,6 +58,10 @@ class PublicationObject final : public Offering {
             return refuse(
                 FULMAR_BACK_PRESSURED, "the subscribers are a whole window behind: wait, and offer it again");
         }
+        if (offered.is_not_connected() && publication_->is_raw()) {
+            return refuse(FULMAR_ENDED, "the stream has stopped at a damaged frame: open a new publication",
+                EndReason::kOther);
+        }
         if (offered.is_not_connected()) {
             return refuse(FULMAR_NOT_CONNECTED,
                 is_confined_

@@ -125,7 +125,7 @@ class TopicReaderObject final : public Receiving {
         if (const auto add_gap = topic.events.on_gap) {
             topic.events.on_gap = [this, add_gap](const Gap& gap) {
                 add_gap(gap);
-                if (gap.cause == GapCause::kOverrun) {
+                if (gap.is_raw()) {
                     places_.push_back(reader_->reading().place_at_hand());
                 }
             };

@@ -14,8 +14,8 @@ jlong client_open(JNIEnv* env, jclass native, jbyteArray options) {
     return address_of(client);
 }
 
-void client_close(JNIEnv*, jclass, jlong client) {
-    fulmar_client_close(at<fulmar_client>(client));
+void client_close(JNIEnv* env, jclass native, jlong client) {
+    check(env, native, fulmar_close(at<fulmar_client>(client)));
 }
 
 void client_wait(JNIEnv* env, jclass native, jlong client, jlong timeout_ns) {
@@ -34,8 +34,8 @@ jlong gateway_open(JNIEnv* env, jclass native, jlong client, jbyteArray options)
     return address_of(gateway);
 }
 
-void gateway_close(JNIEnv*, jclass, jlong gateway) {
-    fulmar_gateway_close(at<fulmar_gateway>(gateway));
+void gateway_close(JNIEnv* env, jclass native, jlong gateway) {
+    check(env, native, fulmar_close(at<fulmar_gateway>(gateway)));
 }
 
 jlong gateway_take(JNIEnv* env, jclass native, jlong gateway, jboolean is_request, jlong data, jint length,

@@ -21,12 +21,12 @@ jlong topic_open(JNIEnv* env, jclass native, jlong client, jbyteArray options) {
     return address_of(stream);
 }
 
-void publication_close(JNIEnv*, jclass, jlong publication) {
-    fulmar_publication_close(at<fulmar_publication>(publication));
+void publication_close(JNIEnv* env, jclass native, jlong publication) {
+    check(env, native, fulmar_close(at<fulmar_publication>(publication)));
 }
 
-void subscription_close(JNIEnv*, jclass, jlong subscription) {
-    fulmar_subscription_close(at<fulmar_subscription>(subscription));
+void subscription_close(JNIEnv* env, jclass native, jlong subscription) {
+    check(env, native, fulmar_close(at<fulmar_subscription>(subscription)));
 }
 
 /// Returns -1 if the caller must wait. last_error() then says why.

@@ -127,6 +127,25 @@ TEST_CASE_FIXTURE(Sequencer, "c gateway: a successor ends it, and resumes from i
     fulmar_gateway_close(former);
 }
 
+TEST_CASE_FIXTURE(Sequencer, "c gateway: its close delivers a burst, or says what is left") {
+    await_replica();
+    const std::string message = "quiet" + std::string(1000, '.');
+    const auto send_burst = [&] {
+        for (int i = 0; i < 5000; ++i) {
+            REQUIRE_OK(fulmar_gateway_send(gateway, message.data(), message.size(), FULMAR_FOREVER, nullptr));
+        }
+    };
+    open({"name=burst"});
+    const std::uint64_t before = call("hello").index;
+    send_burst();
+    fulmar_gateway_close(gateway);
+    open({"name=burst", "linger=0s"});
+    CHECK(state().previous >= before + 5000);
+    send_burst();
+    expect_error(fulmar_close(gateway), FULMAR_FAILED, "5000 of its requests may not be in the order");
+    REQUIRE_OK(fulmar_close(gateway));
+}
+
 TEST_CASE_FIXTURE(Sequencer, "c gateway: only the feed has another gateway's message to everybody") {
     await_replica();
     expect_error(fulmar_gateway_open(client.handle, Options{"name=a", "reads=all"}.get(), &gateway),

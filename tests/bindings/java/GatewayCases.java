@@ -170,6 +170,7 @@ public final class GatewayCases {
                 error.getClass().getSimpleName() + gateway.callAsync("inner", LONG).join().text());
         Cases.equal(nested.get(100, SECONDS), "NoAnswerExceptioninner");
         CompletableFuture<Message> silent = gateway.callAsync("!silent", LONG);
+        gateway.call("x", LONG); // The silent one is in the order now, so the close has nothing to report.
         Cases.equal(gateway.openMessages(), 0L);
         Thread.currentThread().interrupt(); // The close then does not wait for 5 s.
         gateway.close();
@@ -300,6 +301,15 @@ public final class GatewayCases {
         try (Gateway gateway = open()) {
             Cases.equal(gateway.call("!count", LONG).text(), "" + (before + 1));
         }
+    }
+
+    static void testACloseThrowsIfAMessageMayBeLost() throws Exception {
+        Gateway gateway = openWithoutThread();
+        gateway.send("x", LONG);
+        Thread.currentThread().interrupt(); // The close then gives up at once.
+        Cases.fails(FulmarException.class, "1 of its requests may not be in the order", gateway::close);
+        Thread.interrupted();
+        gateway.close();
     }
 
     static void testANewerGatewayEndsTheOlder() throws Exception {

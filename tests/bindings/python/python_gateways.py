@@ -351,11 +351,19 @@ class Gateways(MemberTest):
         with ThreadPoolExecutor(4) as pool:
             call, reading = pool.submit(gateway.call, b'mute', None), pool.submit(list, gateway)
             await_that(lambda: gateway.open_messages, 'the call waits')
+            gateway.call(b'echo')  # The first call is in the order now, so the close has nothing to report.
             list(pool.map(gateway.close, [0, 0]))
             self.assertRaisesRegex(fulmar.TimedOutError, 'closed', call.result)
             self.assertEqual(reading.result(), [])
         gateway.close()
         self.assertRaisesRegex(ValueError, 'closed', gateway.call, b'echo')
+
+    def test_a_close_raises_if_a_message_may_be_lost(self):
+        gateway = self.open()
+        self.member.send_signal(signal.SIGSTOP)
+        self.addCleanup(self.member.send_signal, signal.SIGCONT)
+        gateway.send(b'mute')
+        self.assertRaisesRegex(fulmar.Error, '1 of its requests may not be in the order', gateway.close, 0)
 
     def test_a_fork(self):
         forked = self.succeed(python('''

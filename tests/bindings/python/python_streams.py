@@ -83,6 +83,16 @@ class Streams(PythonTest):
                 ''', self.channel))
             self.assertEqual([int(subscription.receive(30).data) for _ in range(100)], list(range(100)))
 
+    def test_a_close_raises_what_no_subscriber_has_taken(self):
+        with fulmar.Subscription(self.channel + '|rcv-wnd=16k', 7):
+            self.succeed(python('''
+                import fulmar, sys, unittest
+                with unittest.TestCase().assertRaisesRegex(fulmar.Error, "no receiver has confirmed"):
+                    with fulmar.Publication(sys.argv[1], 7) as publication:
+                        for number in range(200):
+                            publication.offer(bytes(1000))
+                ''', self.channel))
+
     def test_an_exit_reports_what_no_subscriber_has_taken(self):
         with fulmar.Subscription(self.channel + '|rcv-wnd=16k', 7):
             publisher = self.succeed(python('''
@@ -158,7 +168,7 @@ class Topics(ArchiveTest):
         archive.child.send_signal(signal.SIGCONT)
         await_that(lambda: '6 datagrams' in run([FULMAR, 'archive', 'replay', '--dir', self.dir, '--topic', 't']).stderr,
                    'the recorded gap')
-        self.assertIn('6 datagrams are missing', self.verb('replay', '0').stderr)
+        self.assertIn('has lost 6 datagrams', self.verb('replay', '0', status=1).stderr)
         feed.sendto(b'last', address)
         cursor, told = '', []
         while b'last' not in told:
@@ -319,7 +329,7 @@ class Service(MemberTest):
         self.addCleanup(self.member.send_signal, signal.SIGCONT)
         cluster.request(b'unanswered')
         began = time.monotonic()
-        cluster.close(0)
+        self.assertRaisesRegex(fulmar.Error, '1 of its commands may not be applied', cluster.close, 0)
         self.assertLess(time.monotonic() - began, 4.9, 'a drain gives up after 5 s')
 
 

@@ -50,11 +50,23 @@ bool Account::is_from_source(const Datagram& datagram) const {
 }
 
 std::size_t Account::admitted_from(std::size_t index) const {
-    while (index < reached_.size() &&
-           (!is_from_source(reached_[index]) || reached_[index].bytes.size() > terms_.longest)) {
+    while (index < reached_.size() && (!is_from_source(reached_[index]) || reached_[index].is_dropped ||
+                                          reached_[index].bytes.size() > terms_.longest)) {
         ++index;
     }
     return index;
+}
+
+/// A port does not know whose datagrams it has dropped, so with `source` their count is an upper bound.
+bool Account::has_told(Cursor& cursor, std::size_t end, bool is_exact) const {
+    for (; cursor.counted < end; ++cursor.counted) {
+        const Datagram& datagram = reached_[cursor.counted];
+        cursor.dropped += is_from_source(datagram) && datagram.is_dropped ? 1 : 0;
+        cursor.too_long += is_from_source(datagram) && datagram.bytes.size() > terms_.longest ? 1 : 0;
+    }
+    return told_dropped_ >= cursor.dropped && told_too_long_ >= cursor.too_long &&
+           (!is_exact || (told_too_long_ == cursor.too_long &&
+                             (told_dropped_ == cursor.dropped || terms_.source != 0)));
 }
 
 bool Account::has_value(const Datagram& datagram, std::int64_t reserved_value) const {
@@ -78,9 +90,10 @@ void Account::on_message(std::span<const std::byte> bytes, std::int64_t reserved
             const std::size_t index = admitted_from(cursor.next);
             cursor.next = index + 1;
             return index < reached_.size() && has_value(reached_[index], reserved_value) &&
-                   std::ranges::equal(reached_[index].bytes, bytes);
+                   std::ranges::equal(reached_[index].bytes, bytes) && has_told(cursor, index, true);
         })) {
-        fail("got " + std::to_string(bytes.size()) + " bytes that are not the next datagram");
+        fail("got " + std::to_string(bytes.size()) +
+             " bytes that are not the next datagram, or not after its gaps");
         return;
     }
     if ((fragments > 1) != (bytes.size() > terms_.frame_payload)) {
@@ -97,10 +110,18 @@ void Account::on_message(std::span<const std::byte> bytes, std::int64_t reserved
     count_if(terms_.is_timed, Seen::delivered_timed);
 }
 
-void Account::on_gap(const Gap& gap) {
+void Account::on_gap(const Gap& gap, wire::Loss loss) {
     stage_.trace.add(TraceKind::kImage, static_cast<std::uint64_t>(gap.position),
         static_cast<std::uint64_t>(gap.datagrams()));
     const std::string got = "got a gap of " + std::to_string(gap.datagrams()) + " datagrams";
+    const bool is_of_port = loss == wire::Loss::kSocket || loss == wire::Loss::kPort;
+    if ((gap.cause == GapCause::kMissed) != (is_of_port && terms_.source != 0)) {
+        return fail(got + " with the wrong cause");
+    }
+    if (loss != wire::Loss::kRing) {
+        (is_of_port ? told_dropped_ : told_too_long_) += gap.datagrams();
+        return stage_.count(Seen::gap_of_port, is_of_port ? 1 : 0);
+    }
     if (!keep([&](Cursor& cursor) {
             for (std::int64_t i = 0; i < gap.datagrams(); ++i) {
                 cursor.next = admitted_from(cursor.next) + 1;
@@ -135,7 +156,9 @@ void Account::on_polled(std::int64_t position) {
         if (now < idle_since_ + kToldWithin) {
             return;
         }
-        if (!keep([this](const Cursor& cursor) { return admitted_from(cursor.next) >= due_; })) {
+        if (!keep([this](Cursor cursor) {
+                return admitted_from(cursor.next) >= due_ && has_told(cursor, due_, false);
+            })) {
             fail("is not told of a datagram that has come");
         }
     }
@@ -144,8 +167,9 @@ void Account::on_polled(std::int64_t position) {
 }
 
 bool Account::is_complete() const {
-    return std::ranges::any_of(
-        cursors_, [this](const Cursor& cursor) { return admitted_from(cursor.next) == reached_.size(); });
+    return std::ranges::any_of(cursors_, [this](Cursor cursor) {
+        return admitted_from(cursor.next) == reached_.size() && has_told(cursor, reached_.size(), true);
+    });
 }
 
 void Account::check_counters(std::int64_t overruns, std::int64_t dropped) {

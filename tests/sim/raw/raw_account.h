@@ -13,6 +13,7 @@
 
 #include "fulmar/stream_event.h"
 #include "tests/sim/raw/raw_wire.h"
+#include "wire/frame.h"
 
 namespace fulmar::sim::raw {
 
@@ -33,7 +34,7 @@ class Account {
     Account(Stage& stage, Datagrams& reached, Terms terms, Instant asked);
 
     void on_message(std::span<const std::byte> bytes, std::int64_t reserved_value, int fragments);
-    void on_gap(const Gap& gap);
+    void on_gap(const Gap& gap, wire::Loss loss);
     /// A poll has ended at this position. A reader that finds nothing for long must have all that was due.
     void on_polled(std::int64_t position);
     /// Returns whether the reader may have been told of all that has reached its address.
@@ -45,8 +46,14 @@ class Account {
     struct Cursor {
         std::size_t first;
         std::size_t next;
+        std::size_t counted = first;  ///< The next two are of the datagrams before this one.
+        std::int64_t dropped = 0;
+        std::int64_t too_long = 0;
     };
 
+    /// Whether the gaps so far have all that was dropped or too long before `end`. With `is_exact` they may
+    /// have no more.
+    [[nodiscard]] bool has_told(Cursor& cursor, std::size_t end, bool is_exact) const;
     [[nodiscard]] bool is_from_source(const Datagram& datagram) const;
     /// Returns the first index from `index` on whose datagram is for this subscription, or the end.
     [[nodiscard]] std::size_t admitted_from(std::size_t index) const;
@@ -65,7 +72,9 @@ class Account {
     Instant idle_since_ = Instant::never();
     std::size_t due_ = 0;  // So many had reached the address at that time.
     std::int64_t messages_ = 0;
-    std::int64_t lost_ = 0;
+    std::int64_t lost_ = 0;  // in a full ring
+    std::int64_t told_dropped_ = 0;
+    std::int64_t told_too_long_ = 0;
 };
 
 }  // namespace fulmar::sim::raw

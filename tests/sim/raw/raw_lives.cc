@@ -197,7 +197,9 @@ void Reader::ask() {
     whole_.emplace(
         [this](std::span<const std::byte> bytes, const Header& header) { on_message(bytes, header); });
     const SubscriptionHandlers handlers{.on_available_image = [this](Image& image) {
-        image.on_gap([this](const Gap& gap) { account_->on_gap(gap); });
+        image.on_gap([this, &image](const Gap& gap) {
+            account_->on_gap(gap, wire::loss_of(image.log().at(gap.position)));
+        });
     }};
     const auto stream_id = static_cast<std::int32_t>(draws_.between(1, 2));
     if (const Status asked = subscription_.ask(client_, terms_.channel, stream_id, handlers); !asked) {

@@ -125,8 +125,7 @@ class RawLife final : public SimProcess::Life {
 
 /// How far the Aeron stream has come.
 struct AeronProgress {
-    /// It equals the timeout of an image. Loss and short sends alone can delay a repair by half of that.
-    static constexpr Duration kSilenceMax = milliseconds(100);
+    static constexpr Duration kSilenceMax = milliseconds(50);
 
     std::uint64_t sent = 0;
     std::uint64_t delivered = 0;

@@ -39,7 +39,8 @@ void Wire::on_reached(const Arrival& arrival) {
         return;
     }
     Datagrams& all = reached(arrival.host, arrival.to);
-    all.push_back({arrival.source, Bytes(arrival.bytes.begin(), arrival.bytes.end()), arrival.copies});
+    all.push_back({arrival.source, Bytes(arrival.bytes.begin(), arrival.bytes.end()), arrival.copies,
+        arrival.is_dropped});
     if (arrival.copies > 0) {
         waiting_[arrival.id] = &all.back();
     }

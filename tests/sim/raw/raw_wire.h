@@ -41,6 +41,7 @@ struct Datagram {
     port::Endpoint source;
     Bytes bytes;
     std::size_t waiting = 0;  ///< copies that the port has not handed to the driver
+    bool is_dropped = false;  ///< It has found the port's queue full.
     Instant first_handed = Instant::never();
     Instant last_handed{};
     bool has_found_ring_full = false;  ///< A reader has had a gap for it.

@@ -1,9 +1,9 @@
 /// Raw channels on two drivers, beside an Aeron stream. Feeds send and flood. Readers come and go, and are
 /// slow, stopped or killed.
 ///
-/// What must hold: each reader's messages and gaps add up to what reached its port, in that order. Only a
-/// reader that is a term behind gets a gap. Each offered message leaves once and in order. The Aeron stream
-/// goes on.
+/// What must hold: each reader's messages and gaps add up to what reached its port, in that order. A gap is
+/// of a full port, of datagrams that are too long, or of a reader that is a term behind. Each offered message
+/// leaves once and in order. The Aeron stream goes on.
 /// threads: one.
 #pragma once
 
@@ -39,6 +39,7 @@ namespace fulmar::sim::raw {
     COUNT(too_long)              \
     COUNT(other_source)          \
     COUNT(gap)                   \
+    COUNT(gap_of_port)           \
     COUNT(gap_at_end)            \
     COUNT(kept_up_beside_gap)    \
     COUNT(read_during_burst)     \

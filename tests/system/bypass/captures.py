@@ -32,7 +32,7 @@ class Captures(SystemTest):
         sending = self.stream(file, 500)
         self.assert_refused(run([FULMARD, '--dir', f'{self.dir}-3', '--port', f'null:,ip=10.0.0.1/24,capture={file}']),
                             1, 'another port writes to it')
-        self.assertEqual(sending.stop(), 0)
+        self.assertEqual(sending.stop_driver(), 0)
         self.assertEqual(os.stat(file).st_mode & 0o777, 0o600)
         arp, setups, offsets, naks, malformed = self.columns(
             file, 'arp.opcode', 'aeron.setup.type', 'aeron.data.term_offset', 'aeron.nak.type', '_ws.malformed')

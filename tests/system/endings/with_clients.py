@@ -2,6 +2,7 @@
 status 0. scripts/test also runs this with daemons that have the address sanitizer."""
 import json
 import os
+import signal
 import subprocess
 import sys
 import unittest
@@ -62,6 +63,25 @@ class WithClients(ArchiveTest):
             self.send_long(driver.dir, channel, 1001)
         self.assert_ends(driver)
         self.assertFalse(os.path.exists(f'{driver.dir}/bells'), 'no pipe blocks a program that copies the directory')
+
+    def test_driver_delivers_what_it_has_accepted_or_fails(self):
+        channel = f'aeron:udp?endpoint=localhost:{udp_port()}|term-length=1m'
+        for stream, is_read in (1, True), (2, False):
+            driver = self.driver(directory=f'{self.dir}-{stream}')
+            reader = self.start([FULMAR, 'sub', '--dir', self.clients.dir, '--channel', channel + '|rcv-wnd=16k', '--stream', stream])
+            writer = self.start([FULMAR, 'pub', '--dir', driver.dir, '--channel', channel, '--stream', stream], stdin=subprocess.PIPE)
+            writer.send('first\n')
+            reader.await_line('first')
+            reader.child.send_signal(signal.SIGSTOP)
+            writer.send(f'{LONG}\n' * 30 + 'last\n')
+            writer.child.stdin.close()
+            self.assertEqual(writer.wait(), 0, writer.output())
+            driver.child.send_signal(signal.SIGTERM)
+            if is_read:
+                reader.child.send_signal(signal.SIGCONT)
+                reader.await_line('last')
+            self.assertEqual(driver.wait(60), 0 if is_read else 1, driver.output())
+            self.assertEqual('no receiver has confirmed' in driver.stderr, not is_read)
 
     def test_archive(self):
         archive = self.archive()

@@ -141,6 +141,7 @@ Values symptoms_of(Kind kind) {
         case Kind::kRawOverrun: return {{layout::counter_type::kRawOverrunPort, 26477}};
         case Kind::kRawDropped: return {{layout::counter_type::kRawDroppedPort, 26477}};
         case Kind::kRawMissed: return {{layout::counter_type::kRawMissedPort, 26477}};
+        case Kind::kRawDamaged: return {{layout::counter_type::kRawDamagedPort, 26477}};
         case Kind::kReloadFailed: return {{health::kReloadFailedType, 1}};
         case Kind::kRoleLost:
         case Kind::kLinksNotRequired: return {{links::kLinkMode, 1}};

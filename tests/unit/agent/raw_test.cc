@@ -246,7 +246,7 @@ TEST_CASE("raw: a peer of an Aeron stream cannot claim an overrun") {
     CHECK(reader.told == std::vector<std::string>{"before", "after"});
 }
 
-TEST_CASE("raw: a frame of another term is not sent") {
+TEST_CASE("raw: a frame of another term is not sent, and ends its publication") {
     RawSite raw;
     RawReader reader(*raw.reader->client, raw_host);
     const auto out = raw.publish(raw_host);
@@ -259,6 +259,9 @@ TEST_CASE("raw: a frame of another term is not sent") {
     raw.site.run_for(milliseconds(200));
     raw.settle({&reader});
     CHECK(reader.told == std::vector<std::string>{"new"});
+    CHECK(out->offer(std::as_bytes(std::span("later"))).is_not_connected());
+    CHECK(total_of(*raw.near, layout::counter_type::kRawDamagedPort) != 0);
+    CHECK(system_counter(*raw.near, layout::SystemCounter::kErrors) == 1);
 }
 
 TEST_CASE("raw: groups of one port number stay apart, and a source is the only sender") {

@@ -369,6 +369,9 @@ TEST_CASE("topic: its notes keep the first version until a plain publisher has c
     CHECK(text.starts_with("fulmar-topics 2\n"));
     CHECK(Notes::parse(text).value().text() == text);
     CHECK_FALSE(Notes::parse(text.substr(0, text.size() - 1)));
+    notes.topics["t"].runs[0].gaps = 2;
+    CHECK(notes.text().starts_with("fulmar-topics 3\n"));
+    CHECK(Notes::parse(notes.text()).value().topics["t"].runs[0].gaps == 2);
 }
 
 }  // namespace fulmar::archive_server::test

@@ -1,5 +1,8 @@
 #include "fulmar/fragment_assembler.h"
 
+#include <functional>
+#include <stdexcept>
+
 #include <doctest/doctest.h>
 
 #include "fake_driver.h"
@@ -56,6 +59,37 @@ TEST_CASE("fragment assembler: fragments come as one message with a header of it
     CHECK(received[1].reserved_value == 64);  // of the first fragment
     CHECK(received[1].frame_length == 32 + 13);
     CHECK(received[1].whole);
+}
+
+TEST_CASE("fragment assembler: after a handler's exception only its message comes again, and whole") {
+    Stream stream;
+    std::vector<std::string> texts;
+    bool has_thrown = false;
+    const auto handler = [&](std::span<const std::byte> message, const Header&) {
+        if (has_thrown = !has_thrown; has_thrown) {
+            throw std::runtime_error("each first attempt fails");
+        }
+        texts.push_back(text_of(message));
+        return ControlledAction::kContinue;
+    };
+    FragmentAssembler plain(handler);
+    ControlledFragmentAssembler controlled(handler);
+    std::function<int()> poll;
+    SUBCASE("poll") {
+        poll = [&] { return stream.subscription->poll(plain, 10); };
+    }
+    SUBCASE("controlled poll") {
+        poll = [&] { return stream.subscription->controlled_poll(controlled, 10); };
+    }
+    stream.put(wire::flag::kUnfragmented, "first");
+    stream.put(wire::flag::kBegin, "in ");
+    stream.put(wire::flag::kEnd, "parts");
+    stream.put(wire::flag::kUnfragmented, "last");
+    for (int i = 0; i < 3; ++i) {
+        CHECK_THROWS_AS(poll(), std::runtime_error);
+    }
+    CHECK(poll() == 1);
+    CHECK(texts == std::vector<std::string>{"first", "in parts", "last"});
 }
 
 TEST_CASE("fragment assembler: a message whose beginning was missed is dropped, the next is not") {

@@ -20,6 +20,15 @@ struct Seen {
 };
 }  // namespace
 
+TEST_CASE("subscription: the labels that the readers of 0.5.0 used are refused") {
+    Connected at;
+    for (const std::string label : {"topic-live", "topic-reader"}) {
+        CHECK(at.client->async_add_subscription("aeron:ipc?alias=" + label, 1).error().code ==
+              ErrorCode::kInvalidChannel);
+        CHECK(at.client->async_add_subscription("aeron:ipc?alias=my-" + label, 1));
+    }
+}
+
 TEST_CASE("subscription: an image that is gone before its client hears of it never begins") {
     Connected at;
     const auto subscription = at.subscription();

@@ -339,6 +339,8 @@ TEST_CASE("config: the marks of released programs give their streams the same tr
     CHECK(of(udp, 7182).delays_nobody);
     CHECK(of("aeron:ipc?alias=topic-reader").delays_nobody);
     CHECK_FALSE(of("aeron:ipc?alias=topic-reader").patience);
-    CHECK(of("aeron:ipc?alias=topic-live").delays_nobody);
+    CHECK(of("aeron:ipc?alias=topic-live").patience);
+    CHECK(of("aeron:ipc?alias=fulmar-topic-live").patience);
+    CHECK(of("aeron:ipc?alias=fulmar-topic-reader").delays_nobody);
     CHECK_FALSE(of("aeron:ipc").delays_nobody);
 }

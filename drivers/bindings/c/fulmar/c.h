@@ -90,8 +90,9 @@ typedef enum fulmar_gap_cause {
     FULMAR_GAP_NOT_RECORDED = 2, /* The archive was away, or could not record. */
     FULMAR_GAP_BROKEN_OFF = 3,   /* The stream has stopped before its end. */
     FULMAR_GAP_DAMAGED = 4,      /* The archive's disk no longer has what was recorded. */
-    FULMAR_GAP_OVERRUN = 5,      /* A raw subscription's ring was full. `number` counts the lost datagrams. */
-    FULMAR_GAP_OUTAGE = 6        /* The archive was away, and cannot tell whether anybody has published. */
+    FULMAR_GAP_OVERRUN = 5,      /* A raw subscription has dropped `number` datagrams. */
+    FULMAR_GAP_OUTAGE = 6,       /* The archive was away, and cannot tell whether anybody has published. */
+    FULMAR_GAP_MISSED = 7        /* A raw subscription's port may have lost up to `number` datagrams. */
 } fulmar_gap_cause;
 
 /* A gateway's place in the order. It may be copied. */
@@ -150,6 +151,9 @@ typedef struct fulmar_client fulmar_client;
 fulmar_status fulmar_client_open(const char* const* options, fulmar_client** client);
 /* The client's objects stay open, but can no longer be waited for with this client. */
 void fulmar_client_close(fulmar_client* client);
+/* Closes a client or one of its objects, as its own close function does. If accepted messages may be lost,
+ * that function prints a line on standard error. This one returns FULMAR_FAILED with the line instead. */
+fulmar_status fulmar_close(void* handle);
 /* Call this after each round in which the loop has polled all of the client's objects. It returns at once
  * if the round had work. Otherwise it may sleep until there is work, for up to the timeout, and never for
  * more than 100 ms. After fulmar_client_wake() it returns FULMAR_INTERRUPTED. */
@@ -202,10 +206,12 @@ typedef struct fulmar_gateway_state {
  *   reads        what the members send: `inbox` is only what is this gateway's own, `inbox-and-published`
  *                adds what applications publish, and `feed` is the whole order; default: feed with receives,
  *                bookmark or from, and otherwise inbox; with only a bookmark, a gateway that cannot get the
- *                feed takes inbox-and-published, and says so in a FULMAR_NOTICE */
+ *                feed takes inbox-and-published, and says so in a FULMAR_NOTICE
+ *   linger       how long its close waits without progress; default: 5s */
 fulmar_status fulmar_gateway_open(
     fulmar_client* client, const char* const* options, fulmar_gateway** gateway);
-/* Closes the gateway without waiting. Messages that have no outcome yet may still enter the order. */
+/* Waits until the open messages are in the order, regardless of their timeouts, and closes the gateway. It
+ * reports those that may be lost, unless a poll has returned their outcome. See fulmar_close(). */
 void fulmar_gateway_close(fulmar_gateway* gateway);
 /* Queues a request, which the next poll sends. The application's first reply is its answer. `number`,
  * which may be NULL, gets 1, 2, 3 ... A gateway that writes to everybody must use fulmar_gateway_send()
@@ -426,10 +432,11 @@ typedef struct fulmar_cluster fulmar_cluster;
 
 /* Opens a session, and waits until the cluster has accepted it. Options:
  *
- *   term-length  of the session's streams, such as 8m; a message is at most an eighth of it; default: 1m */
+ *   term-length  of the session's streams, such as 8m; a message is at most an eighth of it; default: 1m
+ *   linger       how long its close waits without progress; default: 5s */
 fulmar_status fulmar_cluster_open(
     fulmar_client* client, const char* const* options, fulmar_cluster** cluster);
-/* Ends the session. */
+/* Waits for the open commands, ends the session, and reports those that are left. See fulmar_close(). */
 void fulmar_cluster_close(fulmar_cluster* cluster);
 /* Queues a command, which the service applies exactly once. Its outcome is the reply, or the session's
  * end. */

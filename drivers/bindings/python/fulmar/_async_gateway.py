@@ -4,7 +4,7 @@ import contextlib
 from collections.abc import AsyncIterator, Callable, Generator
 from typing import Any, Self
 
-from ._connection import Bytes, Deadline
+from ._connection import Bytes, Deadline, logging_what_is_left
 from ._gateway import TIMEOUT, BaseGateway, back_pressure_error, not_open_error, receive_timeout_error
 from ._native import Message, gateway_request, gateway_send
 from ._session import PATIENCE, Session, Submit, patience_after
@@ -108,7 +108,8 @@ class AsyncGateway(BaseGateway):
         return await self._open()
 
     async def __aexit__(self, kind: object, error: BaseException | None, traceback: object) -> None:
-        await self.close(patience_after(error))
+        with logging_what_is_left(error is not None):
+            await self.close(patience_after(error))
 
     # ---- waiting
 
@@ -216,7 +217,7 @@ class AsyncGateway(BaseGateway):
     async def close(self, timeout: float | None = PATIENCE) -> None:
         """Waits for the messages that are under way, and gives up when none has ended for `timeout` seconds.
 
-        Any event loop may call it, any number of times. The interpreter's exit does the same.
+        It raises Error if any may be lost. Any event loop may call it, any number of times. The interpreter's exit does the same.
         """
         deadline = Deadline(timeout)
         if self._is_opening:

@@ -3,7 +3,7 @@ from collections.abc import Iterator
 from typing import Self
 
 from . import _native
-from ._connection import Bytes, Deadline, Path, duration, options
+from ._connection import Bytes, Deadline, Path, duration, logging_what_is_left, options
 from ._gateway import TIMEOUT, BaseGateway, GatewaySession, back_pressure_error, receive_timeout_error
 from ._native import Message, cluster_read, cluster_send, gateway_request, gateway_send
 from ._pending import Pending
@@ -66,7 +66,7 @@ class _Blocking:
     def close(self, timeout: float | None = PATIENCE) -> None:
         """Waits for the messages that are under way, and gives up when none has ended for `timeout` seconds.
 
-        Any thread may call it, any number of times. The interpreter's exit calls it too.
+        It raises Error if any may be lost. Any thread may call it, any number of times. The interpreter's exit calls it too.
         """
         self._session.close(timeout)
 
@@ -74,7 +74,8 @@ class _Blocking:
         return self
 
     def __exit__(self, kind: object, error: BaseException | None, traceback: object) -> None:
-        self.close(patience_after(error))
+        with logging_what_is_left(error is not None):
+            self.close(patience_after(error))
 
 
 class Gateway(_Blocking, BaseGateway):
@@ -129,7 +130,7 @@ class Cluster(_Blocking):
     def __init__(self, members: str | None = None, *, receives: bool = False, term_length: str | int | None = None,
                  cluster: Path | None = None, credentials_file: Path | None = None, channel: str | None = None,
                  dir: Path | None = None, connect_timeout: float | None = None) -> None:
-        own_options = options(term_length=term_length)
+        own_options = options(term_length=term_length, linger='0s')
         client_options = options(members=members, cluster=cluster, credentials_file=credentials_file, channel=channel,
                                  dir=dir, connect_timeout=duration(connect_timeout))
         self._session = Session('cluster session', _native.cluster_poll, _native.cluster_close, client_options, receives)

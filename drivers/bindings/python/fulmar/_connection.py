@@ -14,6 +14,7 @@ import weakref
 from collections.abc import Callable, Iterator
 
 from . import _native
+from ._errors import Error
 
 Bytes = bytes | bytearray | memoryview
 Path = str | os.PathLike[str]
@@ -25,6 +26,17 @@ is_bench_child = False
 
 log = logging.getLogger('fulmar')
 _open: set['Connection'] = set()
+
+
+@contextlib.contextmanager
+def logging_what_is_left(is_logged: bool = True) -> Iterator[None]:
+    """Logs the error of a close that has no caller, or that must not replace another exception."""
+    try:
+        yield
+    except Error as left:
+        if not is_logged:
+            raise
+        log.warning('%s', left)
 
 
 def refuse_in_bench(what: str) -> None:
@@ -118,7 +130,7 @@ class Connection:
 
         def on_drop() -> None:
             if not self.is_closed:
-                close()
+                logging_what_is_left()(close)()
                 warnings.warn(f'{what} was never closed: call close(), or use it in a `with` statement', ResourceWarning)
 
         weakref.finalize(owner, on_drop).atexit = False
@@ -149,7 +161,7 @@ class Connection:
 def _close_all() -> None:
     with contextlib.ExitStack() as closing:  # It goes on after a KeyboardInterrupt.
         for connection in list(_open):
-            closing.callback(connection.close_at_exit)
+            closing.callback(logging_what_is_left()(connection.close_at_exit))
 
 
 @functools.cache

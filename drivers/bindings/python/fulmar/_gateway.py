@@ -35,7 +35,7 @@ class GatewaySession(Session):
         super().__init__('gateway', _native.gateway_poll, _native.gateway_close, client_options, receives, _BACKLOG)
 
     def open_handle(self, client: int) -> int:
-        handle = _native.gateway_open(client, self._options)
+        handle = _native.gateway_open(client, (*self._options, b'linger=0s'))
         self._state = self.first_state = self.delivered = _State(*_native.gateway_state(handle))
         return handle
 

@@ -18,7 +18,7 @@ from typing import Protocol
 
 from . import _native
 from ._connection import SLEEP_MAX, Bytes, Connection, Deadline, log
-from ._errors import EndedError, RefusedError, TimedOutError
+from ._errors import EndedError, Error, RefusedError, TimedOutError
 from ._native import Message
 from ._pending import Pending
 
@@ -26,7 +26,7 @@ from ._pending import Pending
 _ANSWERED, _SEQUENCED, _REFUSED, _TIMED_OUT, _NOTICE = 1, 2, 3, 4, 6
 
 #: Seconds for which a close waits for the next open message to end.
-PATIENCE = 10.0
+PATIENCE = 5.0
 #: The same after Ctrl-C or a cancellation.
 SHORT_PATIENCE = 0.5
 #: So many backlogs may wait for receive() while messages are open.
@@ -97,6 +97,7 @@ class Session(Connection):
         self._undelivered: collections.deque[Message] = collections.deque()
         self._is_calling_back = False
         self._patience: float | None = None
+        self._lost = 0  # the messages that have ended outside the order during the close
         self._closing_deadline = Deadline(None)
         self._bell, self._ringer = os.pipe2(os.O_CLOEXEC | os.O_NONBLOCK)
         # Closing them any earlier could let another thread write to a reused descriptor.
@@ -205,8 +206,10 @@ class Session(Connection):
                 if future is not None and is_awaited:
                     future.set_result(message)
             elif kind == _REFUSED:
+                self._lost += self.is_closing
                 self._fail(message._number, RefusedError(message.data.decode(errors='replace')))
             elif kind == _TIMED_OUT:
+                self._lost += self.is_closing and not message.cause
                 self._fail(message._number, TimedOutError(message.data.decode(errors='replace'), message.cause))
             elif kind == _NOTICE:
                 log.warning('%s', message.data.decode(errors='replace'))
@@ -391,6 +394,10 @@ class Session(Connection):
             super().release()
         finally:
             self._fail_open(f'the {self.what} was closed before the answer')
+        lost, self._lost = self._lost, 0
+        if lost:
+            raise Error(f'the {self.what} closes, and {lost} of its messages were refused or have timed out meanwhile: await '
+                        'their outcomes first to learn which; see "A close reports what is left" in CHANGELOG.md')
 
     def forget_loop(self) -> None:
         """An event loop that has ended can take no results."""

@@ -15,22 +15,22 @@ from ._native import Message
 
 # Values of fulmar_kind and fulmar_gap_cause.
 _NOTICE, _GAP, _CAME, _WENT = 6, 7, 8, 9
-_CAUSES = {1: 'PURGED', 2: 'NOT_RECORDED', 3: 'BROKEN_OFF', 4: 'DAMAGED', 5: 'OVERRUN', 6: 'OUTAGE'}
+_CAUSES = {1: 'PURGED', 2: 'NOT_RECORDED', 3: 'BROKEN_OFF', 4: 'DAMAGED', 5: 'OVERRUN', 6: 'OUTAGE', 7: 'MISSED'}
 
 
 class Gap(NamedTuple):
     """Messages of the publisher `source` are or may be missing after `position`."""
 
-    cause: str  #: "PURGED", "NOT_RECORDED", "BROKEN_OFF", "DAMAGED", "OVERRUN" or "OUTAGE". Later releases may add others.
+    cause: str  #: "PURGED", "NOT_RECORDED", "BROKEN_OFF", "DAMAGED", "OVERRUN", "OUTAGE" or "MISSED". Later releases may add others.
     source: int
     position: int
-    length: int  #: in bytes of the stream, or for "OVERRUN" in datagrams; 0 if it is not known
+    length: int  #: in bytes of the stream, or for "OVERRUN" and "MISSED" in datagrams; 0 if it is not known
     text: str
 
     @property
     def datagrams(self) -> int:
-        """How many datagrams an overrun has lost, or 0 for any other cause."""
-        return self.length if self.cause == 'OVERRUN' else 0
+        """How many datagrams were lost: exactly for "OVERRUN", and at most for "MISSED". Otherwise it is 0."""
+        return self.length if self.cause in ('OVERRUN', 'MISSED') else 0
 
 
 class PublisherChange(NamedTuple):

@@ -23,9 +23,9 @@ static PyObject* client_open(PyObject* Py_UNUSED(module), PyObject* tuple) {
 static PyObject* client_close(PyObject* Py_UNUSED(module), PyObject* handle) {
     fulmar_client* client = PyLong_AsVoidPtr(handle);
     PyThreadState* thread = PyEval_SaveThread();
-    fulmar_client_close(client);
+    const fulmar_status status = fulmar_close(client);
     PyEval_RestoreThread(thread);
-    return Py_NewRef(Py_None);
+    return none_or_raise(status);
 }
 
 static PyObject* client_descriptor(PyObject* Py_UNUSED(module), PyObject* handle) {
@@ -72,11 +72,10 @@ static PyObject* append_batch(PyObject* list, fulmar_status status, const fulmar
     }
 
 /* It keeps the interpreter's lock, or it could free a batch that another thread is copying. It does not wait,
- * because its client is closed later. */
+ * because it was opened with linger=0s, and its client is closed later. */
 #define DEFINE_CLOSE(object)                                                         \
     static PyObject* object##_close(PyObject* Py_UNUSED(module), PyObject* handle) { \
-        fulmar_##object##_close(PyLong_AsVoidPtr(handle));                           \
-        return Py_NewRef(Py_None);                                                   \
+        return none_or_raise(fulmar_close(PyLong_AsVoidPtr(handle)));                \
     }
 
 #define DEFINE_OPEN_WITH_OPTIONS(object, type)                                                             \

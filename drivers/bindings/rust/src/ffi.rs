@@ -58,6 +58,7 @@ pub const GAP_BROKEN_OFF: u64 = 3;
 pub const GAP_DAMAGED: u64 = 4;
 pub const GAP_OVERRUN: u64 = 5;
 pub const GAP_OUTAGE: u64 = 6;
+pub const GAP_MISSED: u64 = 7;
 
 pub const SOURCE_OPENED: c_int = 0;
 pub const SOURCE_AGAIN: c_int = 1;
@@ -199,6 +200,7 @@ extern "C" {
 
     pub fn fulmar_gateway_open(client: Handle, options: Texts, gateway: &mut Handle) -> Status;
     pub fn fulmar_gateway_close(gateway: Handle);
+    pub fn fulmar_close(handle: Handle) -> Status;
     pub fn fulmar_gateway_request(gateway: Handle, data: *const u8, length: usize, ns: i64, number: &mut u64) -> Status;
     pub fn fulmar_gateway_send(gateway: Handle, data: *const u8, length: usize, ns: i64, number: &mut u64) -> Status;
     pub fn fulmar_gateway_call(

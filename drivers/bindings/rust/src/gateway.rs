@@ -6,16 +6,13 @@ use crate::inbox::Inbox;
 use crate::options::Options;
 use crate::{ffi, time, Bookmark, Client, Message};
 use std::ptr::null;
-use std::time::{Duration, Instant};
-
-/// How long a dropped gateway waits for its open messages.
-const LINGER: Duration = Duration::from_secs(5);
+use std::time::Duration;
 
 /// Writes each message into a sequencer's order once.
 ///
 /// It survives changes of leader and restarts of its driver. It has no thread, and works within [`call`](Self::call) and
-/// [`poll`](Self::poll). Use one of them once a second, or it has to open its session again. When it is dropped, it waits up
-/// to 5 s for the outcomes of its open messages.
+/// [`poll`](Self::poll). Use one of them once a second, or it has to open its session again. Dropping it waits as
+/// [`close`](Self::close) does, and prints that call's error on standard error.
 ///
 /// ```no_run
 /// let mut teller = fulmar::Gateway::open("teller", "bank")?;
@@ -181,6 +178,12 @@ impl Gateway {
         self.inbox.client()
     }
 
+    /// Waits until the open messages are in the order, and gives up after 5 s without progress. It fails if any may be lost.
+    pub fn close(self) -> Result<()> {
+        // SAFETY: the library checks the handle, also when the drop closes it again.
+        check(unsafe { ffi::fulmar_close(self.inbox.raw()) })
+    }
+
     #[inline]
     fn queue(&mut self, queue: Queue, data: &[u8], timeout: Duration) -> Result<u64> {
         let mut number = 0;
@@ -197,16 +200,3 @@ impl Gateway {
 }
 
 type Queue = unsafe extern "C" fn(ffi::Handle, *const u8, usize, i64, &mut u64) -> ffi::Status;
-
-impl Drop for Gateway {
-    fn drop(&mut self) {
-        let begin = Instant::now();
-        while self.open_messages() > 0 && begin.elapsed() < LINGER {
-            match self.poll(LINGER.saturating_sub(begin.elapsed())) {
-                Ok(deliveries) => deliveries.for_each(drop),
-                Err(error) if matches!(error.kind(), ErrorKind::Busy | ErrorKind::Interrupted) => std::thread::yield_now(),
-                Err(_) => break,
-            }
-        }
-    }
-}

@@ -49,7 +49,7 @@ pub struct Gap<'a> {
     pub session_id: i32,
     /// Where the gap begins in the publisher's stream.
     pub position: u64,
-    /// Its length in bytes, or for an overrun in datagrams. It is 0 if that is not known.
+    /// Its length in bytes, or for a raw subscription in datagrams. It is 0 if that is not known.
     pub length: u64,
     /// A line to log.
     pub text: &'a str,
@@ -67,10 +67,12 @@ pub enum GapCause {
     BrokenOff,
     /// The archive's disk no longer has what was recorded.
     Damaged,
-    /// A raw subscription's ring was full.
+    /// A raw subscription has dropped datagrams, and knows how many.
     Overrun,
     /// The archive was away, and cannot tell whether anybody has published.
     Outage,
+    /// The port of a raw subscription may have lost datagrams about here. The length is an upper bound.
+    Missed,
     /// The cause is newer than this crate.
     Other,
 }
@@ -84,6 +86,7 @@ impl GapCause {
             ffi::GAP_DAMAGED => Self::Damaged,
             ffi::GAP_OVERRUN => Self::Overrun,
             ffi::GAP_OUTAGE => Self::Outage,
+            ffi::GAP_MISSED => Self::Missed,
             _ => Self::Other,
         }
     }

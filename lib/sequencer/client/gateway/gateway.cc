@@ -260,28 +260,36 @@ void Gateway::Core::pause(Waiter& waiter) {
     }
 }
 
+/// Only the feed tells a refusal from an entry into the order.
 void Gateway::Core::await_delivery() {
-    if (error() || outbox_.size() == 0) {
-        return;
+    std::uint64_t refused = 0;
+    std::string why;
+    const Handler note_refusal = [&](const Sequenced& message) {
+        if (message.is_refused && message.index > writer_.opening()->index && refused++ == 0) {
+            why = std::to_string(message.sequence) + ": " + std::string(message.text());
+        }
+    };
+    const auto is_waiting = [this] { return !error() && feed_->inbox().sequenced() + 1 < outbox_.next(); };
+    const auto progress = [this] { return feed_->inbox().sequenced() + writer_.sequenced(); };
+    if (is_waiting() && (flush(), client_.check_may_wait())) {
+        Waiter waiter(client_);
+        for (Instant progress_at = client_.now();
+             is_waiting() && client_.now() - progress_at < kDeliveryTimeout;) {
+            const std::uint64_t before = progress();
+            if (poll(client_.now(), note_refusal) == 0) {
+                pause(waiter);
+            }
+            progress_at = progress() != before || writer_.queue().awaits_turn(client_.now()) ? client_.now()
+                                                                                             : progress_at;
+        }
     }
-    (void)flush();
-    want(sequencer::Receipts::kNone);  // The leader then sends each Progress at once.
-    if (!client_.check_may_wait()) {
-        return;
+    const ErrorHandler tell = options_.sequencer.on_error ? options_.sequencer.on_error : owner_.on_left;
+    if (refused > 0 && tell) {
+        tell({ErrorCode::kGeneric, "'" + options_.name + "' closes, and " + std::to_string(refused) +
+                                       " of its messages were refused, first number " + why});
     }
-    Waiter waiter(client_);
-    for (Instant progress_at = client_.now();
-         outbox_.size() > 0 && !error() && client_.now() - progress_at < kDeliveryTimeout;) {
-        pause(waiter);
-        (void)writer_.poll(client_.now());
-        const bool moves =
-            writer_.sequenced() >= outbox_.first() || writer_.queue().awaits_turn(client_.now());
-        progress_at = moves ? client_.now() : progress_at;
-        outbox_.release(writer_.sequenced());
-        (void)flush();
-    }
-    if (outbox_.size() > 0 && options_.sequencer.on_error) {
-        options_.sequencer.on_error({ErrorCode::kGeneric,
+    if (outbox_.size() > 0 && tell) {
+        tell({ErrorCode::kGeneric,
             "'" + options_.name + "' closes, and its messages from number " +
                 std::to_string(outbox_.first()) +
                 " on may not be in the order: the next gateway of this name learns that from previous()"});

@@ -34,6 +34,7 @@ class Gateway::Core {
         /// A gateway that cannot get the feed opens with Reads::kInboxAndPublished. One that loses the feed
         /// later ends with kTimedOut, so that its owner opens another.
         bool may_take_inbox;
+        void (*on_left)(const Error&);
     };
 
     Core(Client& client, GatewayOptions options, Owner owner = {});
@@ -42,7 +43,7 @@ class Gateway::Core {
     /// Waits until begin() succeeds, for at most connect_timeout.
     [[nodiscard]] Result<Done, sequencer::Ending> await_opening();
     /// Waits until all open messages are in the order, and gives up after kDeliveryTimeout without progress.
-    /// Any that remain are reported to on_error.
+    /// Any that remain or were refused are reported to on_error, or else to Owner::on_left.
     void await_delivery();
     /// Makes progress with the opening. Returns true once the source is open and the feed has arrived. Do not
     /// call send(), flush(), poll(), survived() or bookmark() before that.

@@ -29,9 +29,20 @@ LastingGateway::~LastingGateway() {
     }
 }
 
-void LastingGateway::redirect(const Requester::Callback& callback) {
-    requests_.redirect(callback);
+std::string LastingGateway::deliver(
+    Instant now, Duration patience, const std::function<Instant()>& step, std::size_t lost) {
+    requests_.redirect([this](const Answer& end) { lost_ += end.is_in_order ? 0 : 1; });
     options_.on_message = nullptr;
+    for (Instant progress_at = now; requests_.unordered() > 0 && !error_ && now - progress_at < patience;) {
+        const std::size_t before = requests_.unordered();
+        now = step();
+        progress_at = requests_.unordered() < before || awaits_turn(now) ? now : progress_at;
+    }
+    lost += lost_ + requests_.unordered();
+    return lost == 0
+               ? ""
+               : "'" + name_ + "' closes, and " + std::to_string(lost) +
+                     " of its requests may not be in the order: await their outcomes first to learn which";
 }
 
 void LastingGateway::use(Client& client, std::string channel) {

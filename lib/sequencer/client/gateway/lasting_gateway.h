@@ -61,14 +61,11 @@ class LastingGateway {
     /// Explains in one line why no gateway has opened yet.
     [[nodiscard]] std::string why_closed() const;
     [[nodiscard]] std::size_t open_requests() const { return requests_.size(); }
-    [[nodiscard]] std::size_t unordered_requests() const { return requests_.unordered(); }
-    /// Whether the leader has lately said that this gateway waits for its turn.
-    [[nodiscard]] bool awaits_turn(Instant now) const {
-        return is_open_ && gateway_->writer().queue().awaits_turn(now);
-    }
-    /// From now on the open requests do not time out, their outcomes go to `callback`, and on_message is not
-    /// called.
-    void redirect(const Requester::Callback& callback);
+    /// Prepares the end. It calls `step`, which must poll this gateway and return the time, until all
+    /// requests are in the order, or for `patience` without progress. They do not time out, and get no
+    /// callbacks. Returns a line about those that may be lost, with `lost` earlier ones, or nothing.
+    [[nodiscard]] std::string deliver(
+        Instant now, Duration patience, const std::function<Instant()>& step, std::size_t lost = 0);
     [[nodiscard]] std::size_t max_length() const { return max_length_; }
     [[nodiscard]] const std::string& name() const { return name_; }
     [[nodiscard]] SourceId id() const { return epoch_ ? epoch_->id : kEverybody; }
@@ -95,6 +92,10 @@ class LastingGateway {
     static constexpr Duration kPause = milliseconds(250);
     static constexpr Duration kCatchUp = seconds(1);
 
+    /// Whether the leader has lately said that this gateway waits for its turn.
+    [[nodiscard]] bool awaits_turn(Instant now) const {
+        return is_open_ && gateway_->writer().queue().awaits_turn(now);
+    }
     [[nodiscard]] int expire(Instant now);
     [[nodiscard]] std::string link_refusal() const;
     void open();
@@ -146,6 +147,7 @@ class LastingGateway {
     std::string last_failure_;
     bool is_replay_lost_ = false;  // The members have purged what follows the bookmark.
     std::size_t max_length_ = 0;
+    std::size_t lost_ = 0;  // the requests that have ended outside the order during deliver()
     OpenRequests requests_;
     Receipts receipts_ = Receipts::kWithAnswers;  ///< until a caller awaits only the order
     RequestWindow window_;

@@ -6,6 +6,7 @@ import java.nio.channels.spi.AbstractInterruptibleChannel;
 import java.util.List;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.stream.Stream;
 
 /**
  * A native client with its gateway, which serve one thread at a time. Threads take turns under a lock. Of those that
@@ -22,7 +23,8 @@ final class Connection {
     private int wakers;
 
     Connection(List<String> clientOptions, List<String> gatewayOptions) throws InterruptedException {
-        byte[] options = Native.words(gatewayOptions);
+        // Traffic.linger() does the waiting.
+        byte[] options = Native.words(Stream.concat(gatewayOptions.stream(), Stream.of("linger=0s")).toList());
         client = Native.clientOpen(Native.words(clientOptions));
         try {
             gateway = new Opening().open(options);
@@ -107,7 +109,10 @@ final class Connection {
     }
 
     void close() {
-        Native.gatewayClose(gateway);
-        Native.clientClose(client);
+        try {
+            Native.gatewayClose(gateway);
+        } finally {
+            Native.clientClose(client);
+        }
     }
 }

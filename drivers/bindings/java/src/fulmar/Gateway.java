@@ -389,9 +389,11 @@ public final class Gateway implements AutoCloseable {
     }
 
     /**
-     * Waits for up to 5 s until the messages of {@code request}, {@code send} and {@code callAsync} have ended, and
-     * closes. The JVM's exit waits in the same way. Both print a line if a message may be lost. A {@code call} in another
-     * thread and an open future end with {@link NoAnswerException}. A second close does nothing.
+     * Waits until the messages of {@code request}, {@code send} and {@code callAsync} have ended, gives up after 5 s without
+     * progress, and closes. The JVM's exit waits in the same way, and prints a line if a message may be lost. A {@code call}
+     * in another thread and an open future end with {@link NoAnswerException}. A second close does nothing.
+     *
+     * @throws FulmarException if a message may not be in the order, and no poll has said so
      */
     @Override
     public void close() {
@@ -403,9 +405,9 @@ public final class Gateway implements AutoCloseable {
             traffic.close();
         } finally {
             connection.unlock(this);
+            keeper.end();
+            traffic.awaitFutures();
         }
-        keeper.end();
-        traffic.awaitFutures();
     }
 
     private static long nanos(Duration duration) {

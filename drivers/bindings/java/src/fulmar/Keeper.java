@@ -90,7 +90,11 @@ final class Keeper {
             boolean isServing = !traffic.isClosed && (isAwaited() || !traffic.isFull()) && receive();
             isNeeded = traffic.hasFutures();
             if (isDropped && !isNeeded && !(isServing && traffic.hasUnended())) {
-                traffic.close();
+                try {
+                    traffic.close();
+                } catch (FulmarException left) {
+                    System.err.println(left.getMessage());
+                }
                 end();
             } else if (isServing && !traffic.isClosed) {
                 connection.await(REST_NANOS);

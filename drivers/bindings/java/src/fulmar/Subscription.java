@@ -15,7 +15,7 @@ public sealed class Subscription implements AutoCloseable permits TopicReader {
     private static final int CAME = 8;
     private static final int WENT = 9;
     private static final List<String> CAUSES =
-        List.of("PURGED", "NOT_RECORDED", "BROKEN_OFF", "DAMAGED", "OVERRUN", "OUTAGE");
+        List.of("PURGED", "NOT_RECORDED", "BROKEN_OFF", "DAMAGED", "OVERRUN", "OUTAGE", "MISSED");
 
     final long handle;
     /** How many entries of the last batch have gone to the handlers. */

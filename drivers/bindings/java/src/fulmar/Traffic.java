@@ -68,34 +68,33 @@ final class Traffic {
         System.getLogger("fulmar").log(System.Logger.Level.WARNING, line);
     }
 
-    /** Waits for the open messages. It leaves the gateway open, since the program's shutdown hooks may still need it. */
-    void linger() {
+    /**
+     * Waits while open messages keep ending, and returns how many may be lost. It leaves the gateway open, since the
+     * program's shutdown hooks may still need it.
+     */
+    long linger() {
         boolean isInterrupted = Thread.interrupted();
-        long deadline = System.nanoTime() + LINGER_NANOS;
         connection.lock();
         try {
             long owed = taken;
             try {
-                for (long left = LINGER_NANOS; awaits(owed) && left > 0; left = deadline - System.nanoTime()) {
+                long least = Long.MAX_VALUE;
+                for (long deadline = 0; !isClosed && open(owed) > 0;) {
                     serve();
-                    if (awaits(owed)) {
-                        connection.await(left);
+                    deadline = open(owed) < least ? System.nanoTime() + LINGER_NANOS : deadline;
+                    least = Math.min(least, open(owed));
+                    long left = deadline - System.nanoTime();
+                    if (left <= 0 || open(owed) == 0) {
+                        break;
                     }
+                    connection.await(left);
                 }
             } catch (InterruptedException e) {
                 isInterrupted = true;
             } catch (FulmarException e) {
                 // The gateway has ended, and so have its messages.
             }
-            long doubtful = Math.max(owed - ended, 0) + (isPolling ? 0 : failuresIn(handling) + failuresIn(received));
-            if (!isClosed && doubtful > 0) { // Loggers may have shut down by now.
-                System.err.println("the gateway '" + name + "' closes, but " + doubtful + " of its messages were refused, "
-                        + "timed out or have not ended: poll until openMessages() is 0 to learn which");
-            }
-            if (!isClosed && !futures.isEmpty()) {
-                System.err.println("the gateway '" + name + "' closes, but " + futures.size() + " of its futures have no "
-                        + "answer: wait for them first");
-            }
+            return isClosed ? 0 : open(owed) + unpolledLosses();
         } finally {
             connection.unlock(this);
             if (isInterrupted) {
@@ -106,7 +105,10 @@ final class Traffic {
 
     /** The actions of futures run on daemon threads, for which the JVM would not wait. */
     void finishAtExit() {
-        linger();
+        long doubtful = linger();
+        if (doubtful > 0) { // Loggers may have shut down by now.
+            System.err.println(leftText(doubtful));
+        }
         completer.awaitQuiescence(LINGER_NANOS, NANOSECONDS);
     }
 
@@ -185,13 +187,21 @@ final class Traffic {
         return !handling.isEmpty();
     }
 
+    /** Throws FulmarException if messages may be lost. */
     void close() {
         connection.makeFree();
+        long lost = isClosed ? 0 : unpolledLosses();
         isClosed = true;
-        connection.close();
-        futures.values().forEach(future -> completer.execute(() -> future.completeExceptionally(closedError())));
-        futures.clear();
-        completer.shutdown();
+        try {
+            connection.close();
+        } finally {
+            futures.values().forEach(future -> completer.execute(() -> future.completeExceptionally(closedError())));
+            futures.clear();
+            completer.shutdown();
+        }
+        if (lost > 0) {
+            throw new FulmarException(leftText(lost) + "; see \"A close reports what is left\" in CHANGELOG.md", "NONE");
+        }
     }
 
     /** Polls the library. Notices go to the log, the ends of calls to those who wait, and the rest to {@link #received}. */
@@ -235,8 +245,17 @@ final class Traffic {
         receive();
     }
 
-    private boolean awaits(long owed) {
-        return !isClosed && (ended < owed || !futures.isEmpty());
+    private long open(long owed) {
+        return Math.max(owed - ended, 0) + futures.size();
+    }
+
+    private long unpolledLosses() {
+        return isPolling ? 0 : failuresIn(handling) + failuresIn(received);
+    }
+
+    private String leftText(long count) {
+        return "the gateway '" + name + "' closes, but " + count + " of its messages were refused, timed out or have not "
+                + "ended: poll until openMessages() is 0 to learn which";
     }
 
     private void requireRoom() {
@@ -321,7 +340,8 @@ final class Traffic {
         int count = 0;
         for (int at = records.begin; at < records.end; at += records.sizeAt(at)) {
             int kind = records.kindAt(at);
-            count += kind == Message.Kind.REFUSED.ordinal() || kind == Message.Kind.TIMED_OUT.ordinal() ? 1 : 0;
+            count += kind == Message.Kind.REFUSED.ordinal()
+                    || kind == Message.Kind.TIMED_OUT.ordinal() && new Message().read(records, at).cause() == 0 ? 1 : 0;
         }
         return count;
     }

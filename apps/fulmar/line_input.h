@@ -1,0 +1,74 @@
+/// Reads the lines of the standard input, and tells a failed read from the input's end.
+#pragma once
+
+#include <algorithm>
+#include <array>
+#include <cerrno>
+#include <cstdint>
+#include <fmt/format.h>
+#include <functional>
+#include <optional>
+#include <poll.h>
+#include <string>
+#include <system_error>
+#include <unistd.h>
+
+#include "apps/fulmar/command.h"
+#include "base/units.h"
+#include "wire/frame.h"
+
+namespace fulmar::cli {
+
+class LineInput {
+  public:
+    /// Returns the next line without its end, or nothing at the input's end or after a signal. It is valid
+    /// until the next call. `meanwhile` is called while the input is silent.
+    /// errors: a read has failed, or the line is longer than any message.
+    Result<std::optional<std::string_view>> next(const std::function<void()>& meanwhile = {}) {
+        for (std::size_t searched = begin_; !stop_requested();) {
+            const std::size_t end = std::min(bytes_.find('\n', searched), bytes_.size());
+            if (end - begin_ > static_cast<std::size_t>(wire::kMessageLengthMax)) {
+                return failure("the next one is longer than any message: split it");
+            }
+            if (end < bytes_.size() || (has_ended_ && end > begin_)) {
+                ++lines_;
+                const std::size_t begin = std::exchange(begin_, std::min(end + 1, bytes_.size()));
+                return std::optional(std::string_view(bytes_).substr(begin, end - begin));
+            }
+            if (has_ended_) {
+                break;
+            }
+            searched = bytes_.erase(0, std::exchange(begin_, 0)).size();
+            FULMAR_TRY_VOID(read_more(meanwhile));
+        }
+        return std::optional<std::string_view>();
+    }
+
+  private:
+    Status read_more(const std::function<void()>& meanwhile) {
+        constexpr int kSignalLookMs = 50;
+        if (pollfd input{STDIN_FILENO, POLLIN, 0}; ::poll(&input, 1, kSignalLookMs) <= 0) {
+            meanwhile ? meanwhile() : void();
+            return Done{};
+        }
+        std::array<char, 65'536> piece;
+        const ssize_t length = ::read(STDIN_FILENO, piece.data(), piece.size());
+        if (length < 0 && errno != EINTR && errno != EAGAIN) {
+            return failure(std::generic_category().message(errno) + ": correct that, and send the rest");
+        }
+        has_ended_ = length == 0;
+        bytes_.append(piece.data(), static_cast<std::size_t>(std::max<ssize_t>(length, 0)));
+        return Done{};
+    }
+    [[nodiscard]] Unexpected<Error> failure(const std::string& why) const {
+        return fail(ErrorCode::kGeneric,
+            fmt::format("cannot read the input after {}: {}", base::count_text(lines_, "line"), why));
+    }
+
+    std::string bytes_;
+    std::size_t begin_ = 0;
+    std::int64_t lines_ = 0;
+    bool has_ended_ = false;
+};
+
+}  // namespace fulmar::cli
