@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 use std::process::{self, Command};
 
 const LIBRARY: &str = "libfulmar_c.so.1";
-const MODULE: &str = "fulmar-c >= 0.5.0";
+const MODULE: &str = "fulmar-c >= 0.6.0";
 
 /// The folders of `PKG_CONFIG_PATH`, and then those of the installation that holds this crate, if one does.
 fn search_path() -> Vec<PathBuf> {
