@@ -197,8 +197,9 @@ void TopicReading::pass_overrun(const Gap& mark) {
     const TopicCursor place = cursor();
     track.move_to(mark.position + wire::kDataHeaderLength);
     try {
-        tell_loss({mark.cause, session_id, mark.position, mark.length,
- link_.about("at the archive, " + mark.text)}, place);
+        tell_loss(
+            {mark.cause, session_id, mark.position, mark.length, link_.about("at the archive, " + mark.text)},
+            place);
     } catch (...) {
         track.move_to(before);
         must_start_over_ = true;

@@ -15,7 +15,7 @@ namespace fulmar::archive_client {
 
 /// Returns whether messages are missing for certain. Any other gap is a doubt.
 [[nodiscard]] inline bool is_loss(const Gap& gap) {
-    return gap.cause == GapCause::kPurged || gap.length > 0;
+    return gap.cause == GapCause::kPurged || (gap.length > 0 && gap.cause != GapCause::kMissed);
 }
 
 class TopicReading : private TopicLink::User {

@@ -227,7 +227,8 @@ TopicWriter::~TopicWriter() {
         return;
     }
     if (const Status closed = close(); !closed && writing_->on_error_) {
-        writing_->on_error_(closed.error());
+        writing_->on_error_({ErrorCode::kGeneric,
+            closed.error().message + "; see \"A close reports what is left\" in CHANGELOG.md"});
     }
 }
 
@@ -250,11 +251,9 @@ Status TopicWriter::close() {
     }
     std::optional<Error> left = std::exchange(own.loss_, std::nullopt);
     if (own.durable_ < own.offered_ && !own.is_closed_) {
-        left = Error{ErrorCode::kGeneric,
-            obstacle() + "; the writer is closed, and its last " +
-                std::to_string(own.offered_ - own.durable_) +
-                " bytes may be lost: see \"Closing a topic's writer waits\" in CHANGELOG.md" +
-                (left ? "; " + left->message : "")};
+        left = Error{ErrorCode::kGeneric, obstacle() + "; the writer is closed, and its last " +
+                                              std::to_string(own.offered_ - own.durable_) +
+                                              " bytes may be lost" + (left ? "; " + left->message : "")};
     }
     own.is_closed_ = true;
     own.link_.close();

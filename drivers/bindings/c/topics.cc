@@ -41,9 +41,6 @@ void await_ready(End& end, Loop& loop, const Pin& caller) {
     }
 }
 
-/// It gets the error of the writer that this thread closes. Without it, that goes to standard error.
-thread_local std::optional<Error>* close_error = nullptr;
-
 class TopicWriterObject final : public Offering {
   public:
     TopicWriterObject(std::shared_ptr<Loop> owner, const Pin& caller, const char* const* options)
@@ -56,7 +53,7 @@ class TopicWriterObject final : public Offering {
     }
     ~TopicWriterObject() override {
         if (const Status closed = writer_->close(); !closed) {
-            close_error != nullptr ? void(*close_error = closed.error()) : warn(closed.error());
+            report_left(closed.error().message);
         }
     }
     TopicWriterObject(const TopicWriterObject&) = delete;
@@ -229,14 +226,6 @@ fulmar_status fulmar_topic_writer_open(
 
 fulmar_status fulmar_topic_writer_flush(fulmar_publication* publication, uint64_t* position) {
     return guarded([&] { return topic_end<TopicWriterObject>(Use<Offering>(publication)).flush(position); });
-}
-
-fulmar_status fulmar_topic_writer_close(fulmar_publication* publication) {
-    std::optional<fulmar::Error> error;
-    close_error = &error;
-    close_handle(publication, Kind::kPublication);
-    close_error = nullptr;
-    return error ? refuse(FULMAR_FAILED, error->message) : FULMAR_OK;
 }
 
 fulmar_status fulmar_topic_reader_open(

@@ -49,10 +49,6 @@ jlong topic_flush(JNIEnv* env, jclass native, jlong publication) {
     return position_or_wait(env, native, status, position);
 }
 
-void topic_writer_close(JNIEnv* env, jclass native, jlong publication) {
-    check(env, native, fulmar_topic_writer_close(at<fulmar_publication>(publication)));
-}
-
 jbyteArray last_error(JNIEnv* env, jclass) {
     return array_of(env, fulmar_last_error()->text);
 }
@@ -79,7 +75,6 @@ bool bind_streams(const Binder& binder) {
            binder.add<topic_open<fulmar_publication, fulmar_topic_writer_open>>("topicWriterOpen") &&
            binder.add<topic_open<fulmar_subscription, fulmar_topic_reader_open>>("topicReaderOpen") &&
            binder.add<publication_close>("publicationClose") &&
-           binder.add<topic_writer_close>("topicWriterClose") &&
            binder.add<subscription_close>("subscriptionClose") &&
            binder.add<publication_offer>("publicationOffer") && binder.add<topic_flush>("topicFlush") &&
            binder.add<last_error>("lastError") && binder.add<subscription_poll>("subscriptionPoll") &&

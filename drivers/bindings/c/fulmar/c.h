@@ -456,8 +456,8 @@ typedef struct fulmar_subscription fulmar_subscription;
 /* Opens a stream for writing. */
 fulmar_status fulmar_publication_open(
     fulmar_client* client, const char* channel, int32_t stream_id, fulmar_publication** publication);
-/* Closes a stream's or a topic's writer. For a topic it waits as fulmar_topic_writer_close() does, and prints
- * that call's error on standard error. */
+/* Closes a stream's or a topic's writer. The latter first waits until all is durable, and gives up after 5 s
+ * without progress. See fulmar_close(). */
 void fulmar_publication_close(fulmar_publication* publication);
 /* Offers a message. `position`, which may be NULL, gets the stream's position after the message. After
  * FULMAR_BACK_PRESSURED, fulmar_client_wait() returns when the stream has room again. */
@@ -493,9 +493,6 @@ fulmar_status fulmar_topic_writer_open(
  * FULMAR_FAILED says once that some messages were not recorded. In each case `position`, which may be NULL,
  * gets the position up to which nothing is in doubt. */
 fulmar_status fulmar_topic_writer_flush(fulmar_publication* publication, uint64_t* position);
-/* Waits until all that was offered is durable, and closes the writer in any case. It gives up after 5 s
- * without progress. FULMAR_FAILED says what may be lost. */
-fulmar_status fulmar_topic_writer_close(fulmar_publication* publication);
 
 /* Opens a topic for reading with fulmar_subscription_poll(). */
 fulmar_status fulmar_topic_reader_open(

@@ -8,7 +8,7 @@ from collections.abc import AsyncIterator, Callable, Iterator
 from typing import NamedTuple, Self
 
 from . import _native
-from ._connection import SLEEP_MAX, Bytes, Connection, Deadline, Path, duration, log, options
+from ._connection import SLEEP_MAX, Bytes, Connection, Deadline, Path, duration, log, logging_what_is_left, options
 from ._errors import EndedError, Error
 from ._gateway import TIMEOUT, receive_timeout_error
 from ._native import Message
@@ -83,7 +83,8 @@ class _Stream:
         return self
 
     def __exit__(self, kind: object, error: object, traceback: object) -> None:
-        self.close()
+        with logging_what_is_left(error is not None):
+            self.close()
 
 
 class _Offering(_Stream):
@@ -122,7 +123,7 @@ class TopicWriter(_Offering):
     def __init__(self, topic: str, *, archive: str | None = None, credentials_file: Path | None = None, dir: Path | None = None,
                  connect_timeout: float | None = None, group: 'StreamGroup | None' = None) -> None:
         given = options(topic=topic, archive=archive, credentials_file=credentials_file)
-        super().__init__('topic writer', lambda client: _native.topic_writer_open(client, given), _native.topic_writer_close,
+        super().__init__('topic writer', lambda client: _native.topic_writer_open(client, given), _native.publication_close,
                          dir, connect_timeout, group)
 
     def flush(self, timeout: float | None = TIMEOUT) -> int:

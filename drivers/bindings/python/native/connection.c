@@ -120,7 +120,6 @@ DEFINE_POLL(cluster)
 DEFINE_POLL(subscription)
 DEFINE_CLOSE(gateway)
 DEFINE_CLOSE(cluster)
-DEFINE_CLOSE(publication)
 DEFINE_CLOSE(subscription)
 
 /* ---- sending */
@@ -217,14 +216,6 @@ static PyObject* topic_writer_flush(PyObject* Py_UNUSED(module), PyObject* handl
     return position_or_wait(status, position);
 }
 
-static PyObject* topic_writer_close(PyObject* Py_UNUSED(module), PyObject* handle) {
-    fulmar_publication* writer = PyLong_AsVoidPtr(handle);
-    PyThreadState* thread = PyEval_SaveThread();
-    const fulmar_status status = fulmar_topic_writer_close(writer);
-    PyEval_RestoreThread(thread);
-    return status == FULMAR_OK ? Py_NewRef(Py_None) : raise_status(status);
-}
-
 static PyObject* topic_reader_cursor(PyObject* Py_UNUSED(module), PyObject* const* args, Py_ssize_t count) {
     uint64_t entries = 0;
     if (!has_arguments("cursor", count, 2) || !to_unsigned(args[1], "the count", SIZE_MAX, &entries)) {
@@ -264,14 +255,13 @@ PyMethodDef connection_functions[] = {
     {"cluster_read", FAST(cluster_read), NULL},
     {"cluster_poll", cluster_poll, METH_O, NULL},
     {"publication_open", publication_open, METH_VARARGS, NULL},
-    {"publication_close", publication_close, METH_O, NULL},
+    {"publication_close", client_close, METH_O, NULL}, /* It may wait, and frees no batch. */
     {"publication_offer", FAST(publication_offer), NULL},
     {"subscription_open", subscription_open, METH_VARARGS, NULL},
     {"subscription_close", subscription_close, METH_O, NULL},
     {"subscription_poll", subscription_poll, METH_O, NULL},
     {"topic_writer_open", FAST(topic_writer_open), NULL},
     {"topic_writer_flush", topic_writer_flush, METH_O, NULL},
-    {"topic_writer_close", topic_writer_close, METH_O, NULL},
     {"topic_reader_open", FAST(topic_reader_open), NULL},
     {"topic_reader_cursor", FAST(topic_reader_cursor), NULL},
     {0},

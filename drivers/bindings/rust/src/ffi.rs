@@ -248,7 +248,6 @@ extern "C" {
 
     pub fn fulmar_topic_writer_open(client: Handle, options: Texts, publication: &mut Handle) -> Status;
     pub fn fulmar_topic_writer_flush(publication: Handle, position: &mut u64) -> Status;
-    pub fn fulmar_topic_writer_close(publication: Handle) -> Status;
     pub fn fulmar_topic_reader_open(client: Handle, options: Texts, subscription: &mut Handle) -> Status;
     pub fn fulmar_topic_reader_cursor(subscription: Handle, count: usize, cursor: &mut Text) -> Status;
 }

@@ -92,7 +92,7 @@ impl TopicWriter {
     /// Waits until all that was written is durable. After 5 s without progress it fails, and says what may be lost.
     pub fn close(self) -> Result<()> {
         // SAFETY: the library checks the handle, also when the drop closes it again.
-        check(unsafe { ffi::fulmar_topic_writer_close(self.0.handle.raw) })
+        check(unsafe { ffi::fulmar_close(self.0.handle.raw) })
     }
 }
 

@@ -71,7 +71,6 @@ final class Native {
     static native long topicWriterOpen(long client, byte[] options);
     static native long topicReaderOpen(long client, byte[] options);
     static native void publicationClose(long publication);
-    static native void topicWriterClose(long publication);
     static native void subscriptionClose(long subscription);
     /** These two return a position, or -1 if the caller must wait. {@link #lastError} then says why. */
     static native long publicationOffer(long publication, long data, int length, long reservedValue);

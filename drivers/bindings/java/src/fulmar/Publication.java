@@ -52,8 +52,8 @@ public sealed class Publication implements AutoCloseable permits TopicWriter {
     }
 
     @Override
-    public void close() {
-        Native.publicationClose(handle);
+    public final void close() {
         transport.forget(this);
+        Native.publicationClose(handle);
     }
 }

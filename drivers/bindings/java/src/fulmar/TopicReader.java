@@ -27,7 +27,7 @@ public final class TopicReader extends Subscription {
 
     @Override
     void onUnhandled(Gap gap) {
-        if (gap.length() == 0 && !gap.cause().equals("PURGED")) {
+        if (gap.cause().equals("MISSED") || (gap.length() == 0 && !gap.cause().equals("PURGED"))) {
             super.onUnhandled(gap);
             return;
         }

@@ -3,7 +3,10 @@ package fulmar;
 import java.time.Duration;
 import java.util.concurrent.TimeoutException;
 
-/** Writes to a topic, and only while its archive records it. */
+/**
+ * Writes to a topic, and only while its archive records it. Its close waits until all is durable, and throws a
+ * {@link FulmarException} after 5 s without progress.
+ */
 public final class TopicWriter extends Publication {
     TopicWriter(Transport transport, long handle) {
         super(transport, handle);
@@ -22,16 +25,5 @@ public final class TopicWriter extends Publication {
     /** Does the same for up to ten seconds. */
     public long flush() throws InterruptedException, TimeoutException {
         return flush(Transport.TIMEOUT);
-    }
-
-    /**
-     * Waits until all that was written is durable, and closes the writer in any case.
-     *
-     * @throws FulmarException after 5 s without progress, with a text that says what may be lost
-     */
-    @Override
-    public void close() {
-        transport.forget(this);
-        Native.topicWriterClose(handle);
     }
 }

@@ -102,25 +102,28 @@ public final class Transport implements AutoCloseable {
         }
     }
 
-    /** Closes all that it has opened. Any thread may call it. It throws as {@link TopicWriter#close} does. */
+    /** Closes all that it has opened. Any thread may call it. It throws if messages may be lost. */
     @Override
     public void close() {
         Native.clientClose(client);
-        subscriptions.forEach(Subscription::close);
-        FulmarException first = null;
-        for (Publication publication : publications) {
-            try {
-                publication.close();
-            } catch (FulmarException left) {
-                if (first == null) {
-                    first = left;
-                } else {
-                    first.addSuppressed(left);
-                }
-            }
+        try {
+            subscriptions.forEach(Subscription::close);
+        } finally {
+            closePublications();
         }
-        if (first != null) {
-            throw first;
+    }
+
+    /** It goes on after an error. */
+    private void closePublications() {
+        try {
+            publications.forEach(Publication::close);
+        } catch (FulmarException left) {
+            try {
+                closePublications();
+            } catch (FulmarException more) {
+                left.addSuppressed(more);
+            }
+            throw left;
         }
     }
 
