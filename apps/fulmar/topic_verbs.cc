@@ -85,9 +85,8 @@ Status print_topic(const ArchiveServer& server, const TopicReadOptions& options,
     }
     if (losses > 0) {
         return fail(ErrorCode::kGeneric,
-            fmt::format(
-                "topic {} lacks messages at {} of the gaps above, which say why: start after them, "
-                "or see \"A topic's reader ends at a loss\" in CHANGELOG.md",
+            fmt::format("topic {} lacks messages at {} of the gaps above, which say why: start after them, "
+                        "or see \"A topic's reader ends at a loss\" in CHANGELOG.md",
                 options.name, losses));
     }
     return Done{};

@@ -124,6 +124,7 @@ enum class Plant : int {
     kLearnerCommits,     ///< a learner's acknowledgement counts for the commit
     kTwoStepsAtOnce,     ///< two changes of membership are made at once
     kStallUnnoticed,     ///< a leader that commits nothing has no trouble
+    kFoundsUnasked,      ///< members with empty directories found a cluster without a command
     // the bridge to Aeron's container
     kTimerForgotten,    ///< a timer whose event was lost with the lead is not due again
     kMessageForgotten,  ///< a service's message that was lost so is not appended again

@@ -63,7 +63,7 @@ void Founding::poll(Instant now) {
 }
 
 bool Founding::may_found() const {
-    return parts_.options.may_found || is_permitted_ || FULMAR_PLANTED(kStallUnnoticed);
+    return parts_.options.may_found || is_permitted_ || FULMAR_PLANTED(kFoundsUnasked);
 }
 
 Status Founding::check_others() const {

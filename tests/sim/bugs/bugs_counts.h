@@ -52,14 +52,13 @@ enum class BugCount : std::uint8_t {
     kOutputChecked,
     kCount,
 };
-inline constexpr auto kBugCountNames = std::to_array<std::string_view>(
-    {"threw", "died", "hung", "killed_once", "lacked_memory", "snapshot_forgot", "answered_otherwise",
-        "answered_more", "showed_drift", "drifted", "outvoted_ended", "quick_started", "rolled_back",
-        "read_ahead", "parked", "check_passed", "check_failed", "continued", "hung_process_killed",
-        "build_corrected", "message_skipped", "timer_skipped", "divergence_accepted", "switched_in_place",
-        "handed_over", "switched_where_parked", "switch_undone", "leader_killed", "host_restarted",
-        "log_released", "log_purged", "members_changed", "recovered", "restored", "halted",
-        "restored_to_fault", "held_even", "output_checked"});
+inline constexpr auto kBugCountNames = std::to_array<std::string_view>({"threw", "died", "hung",
+    "killed_once", "lacked_memory", "snapshot_forgot", "answered_otherwise", "answered_more", "showed_drift",
+    "drifted", "outvoted_ended", "quick_started", "rolled_back", "read_ahead", "parked", "check_passed",
+    "check_failed", "continued", "hung_process_killed", "build_corrected", "message_skipped", "timer_skipped",
+    "divergence_accepted", "switched_in_place", "handed_over", "switched_where_parked", "switch_undone",
+    "leader_killed", "host_restarted", "log_released", "log_purged", "members_changed", "recovered",
+    "restored", "halted", "restored_to_fault", "held_even", "output_checked"});
 static_assert(kBugCountNames.size() == static_cast<std::size_t>(BugCount::kCount));
 
 struct BugCounts {
