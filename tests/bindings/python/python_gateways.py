@@ -1,5 +1,6 @@
 """Both gateways, against one member and one replica."""
 import asyncio
+import contextlib
 import gc
 import itertools
 import pathlib
@@ -22,6 +23,11 @@ def nobody():
     return f'0=127.0.0.1:{udp_port()}'
 
 
+def close_at_once(gateway):
+    with contextlib.suppress(fulmar.Error):  # A test may end with a message on its way.
+        gateway.close(0)
+
+
 class Gateways(MemberTest):
     @classmethod
     def setUpClass(cls):
@@ -35,7 +41,7 @@ class Gateways(MemberTest):
 
     def open(self, **options):
         gateway = fulmar.Gateway(self.members, self.name, **options)
-        self.addCleanup(gateway.close, 0)
+        self.addCleanup(close_at_once, gateway)
         return gateway
 
     def count(self, name):
@@ -212,6 +218,7 @@ class Gateways(MemberTest):
         self.assertEqual(wait_for_futures([silent, failing], 30, FIRST_EXCEPTION), ({failing}, {silent}))
         self.assertIsInstance(failing.exception(), fulmar.TimedOutError)
         self.assertEqual((silent.running(), silent.cancel(), silent.cancelled(), silent.done()), (True, False, False, False))
+        gateway.call(b'echo')  # The others are in the order now, so the close has nothing to report.
         gateway.close(0)
         self.assertEqual(wait_for_futures([silent], 30).done, {silent})
         self.assertIn('closed', str(silent.exception()))

@@ -271,7 +271,7 @@ void Gateway::Core::await_delivery() {
     };
     const auto is_waiting = [this] { return !error() && feed_->inbox().sequenced() + 1 < outbox_.next(); };
     const auto progress = [this] { return feed_->inbox().sequenced() + writer_.sequenced(); };
-    if (is_waiting() && (flush(), client_.check_may_wait())) {
+    if (outbox_.size() > 0 && is_waiting() && (flush(), client_.check_may_wait())) {
         Waiter waiter(client_);
         for (Instant progress_at = client_.now();
              is_waiting() && client_.now() - progress_at < kDeliveryTimeout;) {
