@@ -116,7 +116,7 @@ Status print_all(ArchiveSession& session, const ReplayOptions& options, Printed&
     handlers.on_available_image = [&printed](Image& image) {
         image.expect_overruns();
         image.on_gap([&printed](const Gap& gap) {
-            printed.lost += gap.datagrams();
+            printed.lost += gap.cause == GapCause::kOverrun ? gap.length : 0;
             fmt::print(
                 stderr, "fulmar archive replay: at position {}, the archive's {}\n", gap.position, gap.text);
         });

@@ -127,7 +127,7 @@ int run_sub(const StreamOptions& options) {
     bool has_lost = false;
     const auto warn = [](const Error& gap) { fmt::print(stderr, "fulmar sub: {}\n", gap.message); };
     const auto on_gap = [&](const Gap& gap) {
-        has_lost = has_lost || gap.datagrams() > 0;
+        has_lost = has_lost || gap.cause == GapCause::kOverrun;
         warn({ErrorCode::kGeneric, gap.text});
     };
     const auto events = std::make_shared<drivers::StreamEvents>(StreamHandlers{on_gap}, warn);

@@ -263,8 +263,10 @@ void RawStreams::watch_outlet(Instant now, Record& record, transport::IpcPublica
     if (std::exchange(record.sent, sent) != sent) {
         record.gives_up = Instant::never();
     }
-    if (publication.state() <= State::kDraining && sent < outlet.log().producer_position() &&
-        outlet.is_damaged_at(sent)) {
+    const std::int64_t before = std::exchange(record.produced, outlet.log().producer_position());
+    const bool is_written = publication.options().is_exclusive && sent < before && before < record.produced;
+    if (publication.state() <= State::kDraining && sent < record.produced &&
+        outlet.is_damaged_at(sent, is_written)) {
         record.is_damaged = true;
         give_up(
             "a raw publication has stopped at a damaged frame, and drops the messages from there on; find what overwrites its log, and publish again");

@@ -59,6 +59,7 @@ class RawStreams {
         std::uint64_t gaps = 0;      ///< in the loss report, as is the next
         std::int64_t reported = 0;
         std::int64_t sent = 0;  ///< the outlet's position
+        std::int64_t produced = 0;
         bool is_damaged = false;
         bool is_removing = false;
     };

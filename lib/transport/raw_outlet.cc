@@ -24,9 +24,10 @@ inline bool RawOutlet::is_sound(const std::byte* frame, std::int32_t length, std
                    static_cast<std::int32_t>(log_.initial_term_id() + (position >> log_.shift())));
 }
 
-bool RawOutlet::is_damaged_at(std::int64_t position) const {
+bool RawOutlet::is_damaged_at(std::int64_t position, bool is_written) const {
     const std::int32_t length = wire::frame_length_acquire(log_.at(position));
-    return length > 0 && !is_sound(log_.at(position), length, position);
+    const bool is_claimed = length < 0 && length >= -log_.term_length();
+    return length > 0 ? !is_sound(log_.at(position), length, position) : is_written && !is_claimed;
 }
 
 std::size_t RawOutlet::gather(std::span<port::TxPacket, port::kBurstMax> out) {

@@ -38,8 +38,10 @@ class RawOutlet {
     [[nodiscard]] std::size_t gather(std::span<port::TxPacket, port::kBurstMax> out);
     /// The port has taken the first `count` of these.
     void on_sent(std::size_t count);
-    /// Whether gather() can never pass the frame at this position.  threads: also the conductor.
-    [[nodiscard]] bool is_damaged_at(std::int64_t position) const;
+    /// Whether gather() can never pass the frame at this position. `is_written`: its only producer has gone
+    /// on.
+    /// threads: also the conductor.
+    [[nodiscard]] bool is_damaged_at(std::int64_t position, bool is_written) const;
 
   private:
     [[nodiscard]] bool is_sound(const std::byte* frame, std::int32_t length, std::int64_t position) const;

@@ -166,7 +166,7 @@ class Sockets(SystemTest):
         await_that(lambda: [(line['kind'], line['count'], line['datagrams_lost'])
                             for line in json_lines(self.ours.fulmar('loss', '--json').stdout)] ==
                    [('raw', len(told()), sum(told()))], 'the loss report')
-        self.assertEqual(reader.stop(), 1)
+        self.assertEqual(reader.stop(), 1 if self.KIND == 'udp' else 0)
 
     def test_a_killed_reader_leaves_nothing_behind(self):
         self.open()

@@ -246,17 +246,25 @@ TEST_CASE("raw: a peer of an Aeron stream cannot claim an overrun") {
     CHECK(reader.told == std::vector<std::string>{"before", "after"});
 }
 
-TEST_CASE("raw: a frame of another term is not sent, and ends its publication") {
+TEST_CASE("raw: a damaged frame is not sent, and ends its publication") {
     RawSite raw;
     RawReader reader(*raw.reader->client, raw_host);
     const auto out = raw.publish(raw_host);
     raw.send(*out, "new");
     BufferClaim claim;
     REQUIRE(out->try_claim(8, claim));
-    base::store_le(
-        claim.data().data() - wire::kDataHeaderLength, wire::field::kTermId, out->initial_term_id() - 3);
+    std::byte* const frame = claim.data().data() - wire::kDataHeaderLength;
     claim.commit();
-    raw.site.run_for(milliseconds(200));
+    SUBCASE("of another term") {
+        base::store_le(frame, wire::field::kTermId, out->initial_term_id() - 3);
+    }
+    SUBCASE("without a length") {
+        base::store_le<std::int32_t>(frame, wire::field::kFrameLength, 0);
+    }
+    for (int i = 0; i < 30; ++i) {
+        (void)out->offer(std::as_bytes(std::span("behind")));
+        raw.site.run_for(milliseconds(100));
+    }
     raw.settle({&reader});
     CHECK(reader.told == std::vector<std::string>{"new"});
     CHECK(out->offer(std::as_bytes(std::span("later"))).is_not_connected());
