@@ -175,6 +175,7 @@ constexpr std::array kCluster{
     PlantRow{Plant::kLearnerCommits, "learner-commits", "a learner's acknowledgement counts for the commit"},
     PlantRow{Plant::kTwoStepsAtOnce, "two-steps-at-once", "two changes of membership are made at once"},
     PlantRow{Plant::kStallUnnoticed, "stall-unnoticed", "a leader that commits nothing has no trouble"},
+    PlantRow{Plant::kFoundsUnasked, "founds-unasked", "members without their disks found an empty cluster"},
     PlantRow{Plant::kLostSessionTable, "lost-session-table",
         "a snapshot is loaded without what became of clients' commands"},
     PlantRow{Plant::kVoteNotPersisted, "vote-not-persisted", "a vote is given before it is durable"},
