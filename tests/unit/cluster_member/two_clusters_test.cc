@@ -187,8 +187,7 @@ TEST_CASE("founding: it needs a command and all members, and happens once") {
     CHECK(scene.found(0).error().code == ErrorCode::kGeneric);
 
     scene.restart({0, 1, 2}, {0, 1});
-    scene.run(seconds(1));
-    CHECK(scene.member(2).health().needs_recovery);
+    scene.await([&] { return scene.member(2).health().needs_recovery; });
     CHECK(scene.found(0).error().message.starts_with("member 2 has a cluster's log"));
     scene.restart({2}, {2});
     scene.run(seconds(1));
