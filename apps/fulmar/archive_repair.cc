@@ -37,6 +37,7 @@ struct RepairOptions {
     std::string copy_dir;
     std::optional<std::int64_t> copy_id;
     bool checksum_frames = false;
+    bool trusts_data = false;
     bool json = false;
 };
 
@@ -237,9 +238,7 @@ Result<Outcome> repair(const RepairOptions& options) {
         }
     }
     for (Damage& damage : outcome.remaining) {
-        damage.why = options.copy_dir == options.dir && !options.copy_id
-                         ? "new checksums cannot repair that: give --copy DIR"
-                         : damage.why;
+        damage.why = options.trusts_data ? "new checksums cannot repair that: give --copy DIR" : damage.why;
     }
     return outcome;
 }
@@ -276,9 +275,9 @@ Run add_archive_repair(CLI::App& archive) {
     add_archive_directory(*verb, options->dir, options->json);
     verb->add_option("ID", options->id, "recording")->required()->check(drivers::non_negative());
     auto* copy = verb->add_option("--copy", options->copy_dir, "another archive's directory that has a copy");
-    auto* trusts = verb->add_flag("--new-checksums",
-                           "without a copy: trust the data whose checksums are lost, and write new ones")
-                       ->excludes(copy);
+    verb->add_flag("--new-checksums", options->trusts_data,
+            "without a copy: trust the data whose checksums are lost, and write new ones")
+        ->excludes(copy);
     verb->add_option("--copy-id", options->copy_id, "the recording's id in that archive [the same]")
         ->needs(copy)
         ->check(drivers::non_negative());
@@ -287,13 +286,13 @@ Run add_archive_repair(CLI::App& archive) {
         "No archive may run on the directory. A block is replaced only by one that matches its checksum.\n"
         "A missing segment is rebuilt if the copy matches the segment's checksums or its own.\n"
         "Exit status 1 when something remains damaged.");
-    return [options, copy, trusts] {
-        if (copy->count() + trusts->count() == 0) {
+    return [options, copy] {
+        if (copy->count() == 0 && !options->trusts_data) {
             return report(
                 "archive repair", {ErrorCode::kGeneric, "give --copy DIR, or --new-checksums"}, kExitUsage);
         }
         // A recording that is its own copy confirms all frames without a checksum, and repairs nothing else.
-        options->copy_dir = trusts->count() > 0 ? options->dir : options->copy_dir;
+        options->copy_dir = options->trusts_data ? options->dir : options->copy_dir;
         return run(*options);
     };
 }
