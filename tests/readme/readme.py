@@ -82,6 +82,13 @@ class Text(unittest.TestCase):
             self.assertTrue(target.exists(), f'{page}: {link}')
             self.assertTrue(not anchor or anchor in anchors(target), f'{page}: {link}')
 
+    def test_errors_name_steps_of_the_changelog(self):
+        sources = (file for folder in ('lib', 'drivers', 'apps') for file in (ROOT / folder).rglob('*')
+                   if file.suffix in ('.cc', '.h', '.py', '.java', '.rs'))
+        named = {title for file in sources for title in re.findall(r'see \\?"([^"\\]+)\\?" in CHANGELOG', file.read_text())}
+        self.assertIn('Found a new cluster', named)
+        self.assertEqual(named - set(re.findall(r'^\| \*\*(.*?)\*\* \|', text_of('CHANGELOG.md'), re.M)), set())
+
     def test_the_readme_quotes_its_example(self):
         """The block is the whole file without its first comment. Checkout.test_installing builds and runs that file."""
         self.assertEqual(blocks('README.md', 'cpp'), [re.sub(r'\A(//.*\n)+', '', text_of('apps/examples/hello.cc'))])

@@ -1,4 +1,4 @@
-"""A member's directory with the rules and records of level 4 opens whole, and so do those of levels 5 and 6."""
+"""A member's directory with the rules and records of level 4 opens whole, and so do those of levels 5 to 7."""
 import os
 import pathlib
 import tarfile
@@ -9,6 +9,7 @@ from harness.book_rig import BookTest
 SAMPLE = pathlib.Path(__file__).resolve().parents[2] / 'golden/rules/repairs.tar.xz'
 INBOX_SAMPLE = SAMPLE.with_name('inbox.tar.xz')
 LIMITS_SAMPLE = SAMPLE.with_name('limits.tar.xz')
+HALTS_SAMPLE = SAMPLE.with_name('halts.tar.xz')
 
 
 class Stored(BookTest):
@@ -130,6 +131,33 @@ class StoredLimits(BookTest):
     def test_an_earlier_level_takes_no_limit(self):
         self.members(level=5)
         self.assertIn('need level 6', self.limit('send', '--rate', 1).stderr)
+
+
+class StoredHalts(BookTest):
+    def halt(self, app):
+        replica = self.live(app, app=app)
+        self.do('halt', app)
+        replica.wait()
+
+    def write_sample(self):
+        """Is run by name, as tests/golden/README.md says."""
+        self.members()
+        self.halt('book')
+        self.assertEqual(run([FULMAR, 'cluster', 'snapshot', '--dir', self.leader.driver_dir]).returncode, 0)
+        await_that(lambda: self.leader.status()['snapshot'] > 0, "the member's snapshot", 30)
+        self.halt('other')
+        self.leader.kill()
+        with tarfile.open(HALTS_SAMPLE, 'w:xz') as sample:
+            sample.add(self.leader.dir, os.path.basename(self.leader.dir))
+
+    def test_the_stored_sample(self):
+        with tarfile.open(HALTS_SAMPLE) as sample:
+            self.members(fill=sample.extractall)
+        self.assertEqual([self.source(app)['is_halted'] for app in ('book', 'other')], [True, True])
+        self.do('continue', 'book')
+        self.assertEqual([self.source(app)['is_halted'] for app in ('book', 'other')], [False, True])
+        self.live('later')
+        self.assertEqual(self.gateway().ask(1), 'position 1')
 
 
 if __name__ == '__main__':
