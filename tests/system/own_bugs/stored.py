@@ -153,9 +153,9 @@ class StoredHalts(BookTest):
     def test_the_stored_sample(self):
         with tarfile.open(HALTS_SAMPLE) as sample:
             self.members(fill=sample.extractall)
-        self.assertEqual([self.source(app)['is_halted'] for app in ('book', 'other')], [True, True])
+        self.assertEqual([self.source(app)['halted'] for app in ('book', 'other')], [True, True])
         self.do('continue', 'book')
-        self.assertEqual([self.source(app)['is_halted'] for app in ('book', 'other')], [False, True])
+        self.assertEqual([self.source(app)['halted'] for app in ('book', 'other')], [False, True])
         self.live('later')
         self.assertEqual(self.gateway().ask(1), 'position 1')
 
