@@ -271,7 +271,7 @@ void SequencerOracle::judge(const sbe::Decoder<sequencer::Tick>& /*event*/, std:
 void SequencerOracle::judge(
     const sbe::Decoder<sequencer::StateHash>& event, std::span<const std::byte> entry) {
     ++counts_.hashes;
-    const auto [index, hash, version, is_running] = sequencer::state_of(event, entry);
+    const auto [index, hash, version, is_running, is_named] = sequencer::state_of(event, entry);
     if (options_.differs_from == 0 &&
         hashes_.try_emplace({event.get<"source">(), index, is_running}, hash).first->second != hash) {
         fail("replicas of source " + std::to_string(event.get<"source">()) +
