@@ -170,8 +170,11 @@ public final class GatewayCases {
                 error.getClass().getSimpleName() + gateway.callAsync("inner", LONG).join().text());
         Cases.equal(nested.get(100, SECONDS), "NoAnswerExceptioninner");
         CompletableFuture<Message> silent = gateway.callAsync("!silent", LONG);
-        gateway.call("x", LONG); // The silent one is in the order now, so the close has nothing to report.
         Cases.equal(gateway.openMessages(), 0L);
+        gateway.send("!silent", LONG); // Once this is in the order, the close has nothing to report.
+        while (gateway.openMessages() > 0) {
+            gateway.poll(IGNORE, LONG);
+        }
         Thread.currentThread().interrupt(); // The close then does not wait for 5 s.
         gateway.close();
         Thread.interrupted();

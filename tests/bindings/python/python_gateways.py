@@ -218,7 +218,7 @@ class Gateways(MemberTest):
         self.assertEqual(wait_for_futures([silent, failing], 30, FIRST_EXCEPTION), ({failing}, {silent}))
         self.assertIsInstance(failing.exception(), fulmar.TimedOutError)
         self.assertEqual((silent.running(), silent.cancel(), silent.cancelled(), silent.done()), (True, False, False, False))
-        gateway.call(b'echo')  # The others are in the order now, so the close has nothing to report.
+        gateway.send(b'mute').result()  # The others are in the order now, so the close has nothing to report.
         gateway.close(0)
         self.assertEqual(wait_for_futures([silent], 30).done, {silent})
         self.assertIn('closed', str(silent.exception()))
@@ -358,10 +358,10 @@ class Gateways(MemberTest):
         with ThreadPoolExecutor(4) as pool:
             call, reading = pool.submit(gateway.call, b'mute', None), pool.submit(list, gateway)
             await_that(lambda: gateway.open_messages, 'the call waits')
-            gateway.call(b'echo')  # The first call is in the order now, so the close has nothing to report.
+            gateway.send(b'mute').result()  # The call is in the order now, so the close has nothing to report.
             list(pool.map(gateway.close, [0, 0]))
             self.assertRaisesRegex(fulmar.TimedOutError, 'closed', call.result)
-            self.assertEqual(reading.result(), [])
+            self.assertEqual([own.data for own in reading.result()], [b'mute'])
         gateway.close()
         self.assertRaisesRegex(ValueError, 'closed', gateway.call, b'echo')
 
