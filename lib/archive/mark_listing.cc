@@ -90,7 +90,6 @@ void MarkListing::on_answer(port::StorageCompletion& completion) {
 
 void MarkListing::take_marks(std::size_t count) {
     std::int64_t reached = from_;
-    std::int64_t begin = from_;  // of the last slice
     for (std::size_t i = 0; i < count; ++i) {
         const std::optional<TimeMark> mark = decode_mark(marks_[i], base_, first_slot_ + i);
         if (!mark || mark->position >= end_) {
@@ -99,10 +98,8 @@ void MarkListing::take_marks(std::size_t count) {
         const std::int64_t time_ms = mark->time_ns / 1'000'000;
         if (slices_.empty() || mark->position <= from_) {
             slices_.assign(1, {end_, time_ms});
-        } else if (mark->position == begin) {
-            slices_.back().rank = time_ms;  // The mark before has only closed a silence.
-        } else if (mark->position >= reached && time_ms - slices_.back().rank >= kSliceMs) {
-            slices_.back().until = begin = mark->position;
+        } else if (mark->position > reached && time_ms - slices_.back().rank >= kSliceMs) {
+            slices_.back().until = mark->position;
             slices_.push_back({end_, time_ms});
         }
         reached = std::max(reached, mark->position);

@@ -142,6 +142,12 @@ void MarkWriter::step() {
         return ask(
             {.op = slot_ > 0 ? Op::kOpen : Op::kCreate, .name = marks_name(recorded_.recording_id, base)});
     }
+    // The mark after a silence takes the slot and the number of the one that has closed it.
+    if (const auto last = decode_mark(bytes_, base, slot_ - 1); last && last->position == mark.position) {
+        --slot_;
+        --next_number_;
+        std::ranges::for_each(waiting_, [](Waiting& each) { --each.mark.number; });
+    }
     bytes_ = encode(mark, base, slot_);
     ask({.op = Op::kWrite, .file = file_, .offset = slot_ * bytes_.size(), .data = bytes_});
 }
