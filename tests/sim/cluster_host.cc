@@ -218,9 +218,9 @@ void try_without_disks(const std::vector<std::unique_ptr<ClusterHost>>& hosts, V
     for (const auto& host : hosts) {
         if (host->is_up()) {
             host->kill(std::nullopt);
+            host->lose_disk();
+            host->start();
         }
-        host->lose_disk();
-        host->start();
     }
     const auto has_founded = [](const auto& host) {
         return host->member() != nullptr && host->member()->consensus().leader() != raft::kNobody;

@@ -21,12 +21,13 @@
 
 namespace fulmar::sim {
 
-inline constexpr auto kSiteCountNames = std::to_array<std::string_view>(
-    {"deploy_passed", "deploy_refused", "deploy_failed", "partial_deploy", "install", "dry_run",
-        "rival_deploy", "superseded", "folder_lost", "verb", "hand_edit", "edit_refused", "denial",
-        "line_broken", "power_cut", "deploy_killed", "machine_away", "disk_full", "disk_lost", "file_damaged",
-        "host_added", "host_removed", "bad_build", "member_restarted", "restart_listed", "log_placed",
-        "member_replaced", "backup_set_aside", "recovery", "standby_added", "zone_moved", "zone_took_over"});
+inline constexpr auto kSiteCountNames =
+    std::to_array<std::string_view>({"deploy_passed", "deploy_refused", "deploy_failed", "partial_deploy",
+        "install", "dry_run", "rival_deploy", "superseded", "folder_lost", "verb", "hand_edit",
+        "edit_refused", "denial", "line_broken", "power_cut", "deploy_killed", "machine_away", "disk_full",
+        "disk_lost", "all_disks_lost", "founded_by_deploy", "founded_by_hand", "file_damaged", "host_added",
+        "host_removed", "bad_build", "member_restarted", "restart_listed", "log_placed", "member_replaced",
+        "backup_set_aside", "recovery", "standby_added", "zone_moved", "zone_took_over"});
 
 [[nodiscard]] RunResult run_site_world(std::uint64_t seed, bool verbose);
 
