@@ -82,6 +82,13 @@ class RawWorld {
         add_programs();
     }
 
+    /// After a failure, the drivers take their last bursts when the programs are gone.
+    ~RawWorld() {
+        wire_.during_burst = [](int) {};
+    }
+    RawWorld(const RawWorld&) = delete;
+    RawWorld& operator=(const RawWorld&) = delete;
+
     RunResult run() {
         await("the Aeron stream does not begin", [this] { return progress_.delivered > 0; });
         draw_link_faults();
