@@ -23,7 +23,9 @@ class Send(DevTest):
         self.assertEqual((sent.returncode, sent.stdout.decode()), (0, 'alice has 1\nalice has 3\nzoë has 3\n'))
         self.assertEqual(sent.stderr, b'cluster dev\n')
         self.assertEqual(self.lines('alice 1\n'.encode('utf-16')).returncode, 2)
-        self.assert_refused(run(['sh', '-c', 'exec "$0" send </', TOOL]), 1, 'cannot read the input after 0 lines')
+        unread = run(['sh', '-c', 'exec "$0" send </', TOOL])
+        self.assertEqual(unread.returncode, 1)
+        self.assertIn('cannot read the input after 0 lines', unread.stderr)
         self.assertEqual(self.send('alice', '-3'), 'alice has 0\n')
 
     def test_brackets_arrive_as_they_were_typed(self):
