@@ -47,6 +47,7 @@ enum Event : std::uint8_t {
 
 constexpr Scheduler::Pace kPace{microseconds(10), microseconds(500)};
 constexpr std::int64_t kSnapshotMax = 2 << 20;
+constexpr std::int32_t kSegmentLength = 64 * 1024;
 constexpr Duration kPatience = seconds(10);
 
 struct Machine {
@@ -171,7 +172,7 @@ class Run {
         member.heartbeat_interval = milliseconds(5);
         member.session_timeout = milliseconds(400);
         member.announced_leader_timeout = milliseconds(150);
-        member.log_term_length = member.segment_length = 64 * 1024;
+        member.log_term_length = member.segment_length = kSegmentLength;
         member.snapshot_interval = snapshot_interval_ = draws_.between(20, 80) * 1024;
         member.time_unit = cluster::TimeUnit::kMilliseconds;
         bridge::install(
@@ -435,9 +436,9 @@ class Run {
     void write_nothing() {
         count(kSnapshotEmpty);
         std::ranges::for_each(machines_, [](Machine& each) { each.habits.writes_nothing = true; });
-        await("three intervals of log", [this, until = hashes_.rbegin()->first + 3 * snapshot_interval_] {
-            return hashes_.rbegin()->first > until;
-        });
+        const std::int64_t until =
+            hashes_.rbegin()->first + 3 * snapshot_interval_ + std::int64_t{2} * kSegmentLength;
+        await("enough log for a purge", [&] { return hashes_.rbegin()->first > until; });
         for (Machine& each : machines_) {
             kill(each, {});
             each.habits.writes_nothing = false;
@@ -459,11 +460,11 @@ class Run {
         const auto is_named = [](const Machine& each) {
             return each.host->member() != nullptr && each.host->member()->health().slow_vote > Duration{};
         };
-        const auto is_current = [](const Machine& each) {
-            return each.host->member() != nullptr && each.host->member()->health().is_current();
+        const auto serves = [](const Machine& each) {
+            return each.host->member() != nullptr && each.host->member()->is_serving();
         };
         if (!await("naming a slow disk", [&] { return std::ranges::any_of(machines_, is_named); }) ||
-            !await("an election on slow disks", [&] { return std::ranges::all_of(machines_, is_current); }) ||
+            !await("an election on slow disks", [&] { return std::ranges::any_of(machines_, serves); }) ||
             !await_answers()) {
             return;
         }

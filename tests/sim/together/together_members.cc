@@ -131,7 +131,9 @@ void TogetherWorld::slow_disks_down() {
         kill(*first, milliseconds(draws_.between(0, 1'000)), false);
     }
     await("slow disks elect a leader", [this] { return leader() != nullptr; });
-    await_service();
+    // Some input is always under way now, so the world's end checks that all were answered.
+    await("slow disks commit inputs",
+        [this, before = oracle_.index()] { return oracle_.last_input() > before + 20; });
     result_.count(HistoryCount::kSlowDisks);
 }
 
