@@ -158,8 +158,9 @@ Status ProgramCopy::start(Invocation invocation, int file, int nicer) {
     }
     if (process_ < 0) {
         const std::string why = std::system_category().message(errno);
-        return fail(ErrorCode::kGeneric,
-            (invocation.fork ? "cannot fork" : std::string("cannot run ") + kRunningBinary) + ": " + why);
+        return fail(ErrorCode::kGeneric, invocation.fork
+                                             ? "cannot fork: " + why + ": restart this replica if that lasts"
+                                             : std::string("cannot run ") + kRunningBinary + ": " + why);
     }
     // If memory runs out, the kernel is to end the copy and not this process.
     // This file of a process with keys belongs to root until the exec has ended, and no event tells of that.

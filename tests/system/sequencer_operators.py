@@ -226,6 +226,19 @@ class SequencerOperators(SequencerTest):
         self.clients.stop()
         self.assertEqual(failing.wait(60), 1, failing.output())
 
+    def test_a_retirement_ends_a_halted_replica_that_waits(self):
+        self.members_with_operator()
+        operator = ['--credentials-file', self.login('operator')]
+        first = self.peer('count', '--replica', 'a', *operator)
+        first.await_line('live at index', 30)
+        self.assert_done(self.halt('counter', *operator))
+        first.wait(60)
+        again = self.peer('count', '--replica', 'a', *operator)
+        await_that(lambda: 'Halts last' in again.stderr, 'the replica waits', 30, again)
+        self.assert_done(self.control('retire', 'counter', '--give-up', *operator))
+        self.assert_refused(again, 1, 'retired')
+        self.assertNotIn('live at index', again.stdout)
+
     def test_nobody_halts_anything_over_the_network_where_no_admins_are_named(self):
         self.members()
         answer = self.halt('asker')

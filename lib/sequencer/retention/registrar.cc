@@ -47,6 +47,12 @@ std::string why_disputed(const ClaimedApplication& application) {
            " differ, so its snapshots stay as they are: " + dispute_advice(application.name);
 }
 
+std::string why_last_start(const std::string& name) {
+    return quote(name) + " could not start again without that snapshot: first take another with " +
+           config::advised({"sequencer snapshot", {name}}) + ", or give up its state with " +
+           config::advised({"sequencer retire", {name}});
+}
+
 }  // namespace
 
 Status check_registration(
@@ -174,6 +180,16 @@ Status check_retirement(const RetentionInputs& inputs, std::string_view name, bo
     return Done{};
 }
 
+Status check_without_folders(const RetentionInputs& inputs, const ClaimedApplication& application) {
+    const auto required = required_version(inputs, application);
+    const auto is_held = [&inputs](const KeptSnapshot& each) { return !inputs.is_lost(each); };
+    if (required && !best_start(find_starts(application, {.log_begin = inputs.safe_from(), .holds = is_held}),
+                        *required)) {
+        return deny(why_last_start(application.name));
+    }
+    return Done{};
+}
+
 Result<KeptSnapshot> check_withdrawal(
     const RetentionInputs& inputs, std::string_view name, std::uint64_t index) {
     const ClaimedApplication* application = inputs.claims.find(name);
@@ -203,10 +219,7 @@ Result<KeptSnapshot> check_withdrawal(
         ClaimedApplication without = *application;
         std::erase(without.snapshots, *found);
         if (start_of(inputs, without, *required) < inputs.safe_from()) {
-            return deny(
-                quote(name) + " could not start again without that snapshot: first take another with " +
-                config::advised({"sequencer snapshot", {std::string(name)}}) +
-                ", or give up its state with " + config::advised({"sequencer retire", {std::string(name)}}));
+            return deny(why_last_start(application->name));
         }
     }
     return *found;

@@ -39,6 +39,10 @@ using Principal = std::span<const std::byte>;
 /// retired already. An application is retired only if the operator `gives_up` its state.
 [[nodiscard]] Status check_retirement(const RetentionInputs& inputs, std::string_view name, bool gives_up);
 
+/// Returns an error if only a snapshot in a replica's folder lets the application start.
+[[nodiscard]] Status check_without_folders(
+    const RetentionInputs& inputs, const ClaimedApplication& application);
+
 /// Returns the snapshot that an operator wants to withdraw, or an error if it must stay.
 [[nodiscard]] Result<KeptSnapshot> check_withdrawal(
     const RetentionInputs& inputs, std::string_view name, std::uint64_t index);

@@ -490,6 +490,7 @@ Status Retention::withdraw(std::string_view name, std::uint64_t index) {
             each.index == index && application.name == name &&
             std::ranges::none_of(application.snapshots,
                 [index](const KeptSnapshot& kept) { return kept.place.index == index; })) {
+            FULMAR_TRY_VOID(check_without_folders(current_inputs(), application));
             return append(dropped_entry(host_.stamp(), {each.application, each.version, {.index = index}},
                        DropCause::kWithdrawn))
                        ? Status(Done{})

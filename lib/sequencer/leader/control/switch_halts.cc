@@ -6,6 +6,7 @@
 #include "sequencer/leader/control/switch_handler.h"
 #include "sequencer/leader/leader.h"
 #include "sequencer/retention/retention.h"
+#include "sequencer/retention/wording.h"
 
 namespace fulmar::sequencer {
 
@@ -107,6 +108,20 @@ bool SwitchHandler::is_freed_for(
     const ClaimedApplication& application, std::span<const std::byte> principal) const {
     const SourceState* source = leader_.applied().find(application.name);
     return source != nullptr && source->is_halted && !leader_.is_halted_for(*source, principal);
+}
+
+Result<HeartbeatAnswer> SwitchHandler::keep_waiting(
+    const ClaimedApplication& application, const ReplicaHeartbeat& replica) {
+    if (halted_.size() > RegisteredReplicas::kMax) {
+        halted_.clear();  // Those that still wait ask again.
+    }
+    halted_[replica.instance] = application.id;
+    const bool is_known = !caution_of(application).halted_builds.empty() && replica.program.digest != 0;
+    const std::string why = is_known ? why_halted(application.name)
+                                     : "an operator has halted " + quote(application.name) +
+                                           ": stop its faulty replicas, and run " +
+                                           config::advised({"sequencer continue", {application.name}});
+    return fail(ErrorCode::kResourceTemporarilyUnavailable, why + "; see \"Halts last\" in CHANGELOG.md");
 }
 
 const ReplicaHeartbeat* SwitchHandler::halted_writer(const ClaimedApplication& application) const {

@@ -67,6 +67,11 @@ Result<HeartbeatAnswer> SwitchHandler::answer(
     ReplicaHeartbeat heartbeat, std::span<const std::byte> principal) {
     const ClaimedApplication* application = retention_.claims().find(heartbeat.name);
     const bool has_rules = follow_leadership();
+    // A halted replica has not learned its application's id, and must not begin anew after a retirement.
+    if (const auto halted = halted_.find(heartbeat.instance);
+        halted != halted_.end() && (application == nullptr || application->id != halted->second)) {
+        heartbeat.application = halted->second;
+    }
     // The first version that registers is the active one. It must be the one that wrote at level 1.
     if (has_rules && application == nullptr && heartbeat.build.awaits_switch &&
         !heartbeat.program.awaits_by_default) {
@@ -113,8 +118,7 @@ Result<HeartbeatAnswer> SwitchHandler::answer(
     }
     if (is_starting && heartbeat.role == ReplicaRole::kWriter && is_halted(*application, heartbeat) &&
         !is_freed_for(*application, principal)) {
-        return fail(ErrorCode::kResourceTemporarilyUnavailable,
-            why_halted(heartbeat.name) + "; see \"Halts last\" in CHANGELOG.md");
+        return keep_waiting(*application, heartbeat);
     }
     // The log names the active version before it records a second one.
     if (heartbeat.version != active && !application->rules.active() &&

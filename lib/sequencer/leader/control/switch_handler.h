@@ -158,6 +158,9 @@ class SwitchHandler {
     /// Whether the application is halted, but not for this principal.
     [[nodiscard]] bool is_freed_for(
         const ClaimedApplication& application, std::span<const std::byte> principal) const;
+    /// Returns the refusal of a halted replica's registration.
+    [[nodiscard]] Result<HeartbeatAnswer> keep_waiting(
+        const ClaimedApplication& application, const ReplicaHeartbeat& replica);
     /// Returns a writer that waits because its build is halted, or null.
     [[nodiscard]] const ReplicaHeartbeat* halted_writer(const ClaimedApplication& application) const;
     /// Returns false if the log has no room now.
@@ -173,7 +176,8 @@ class SwitchHandler {
     RegisteredReplicas replicas_;
     RegisteredReplicas hangs_;
     std::map<ApplicationId, Memory> memories_;
-    std::map<ApplicationId, Caution> cautions_;  ///< Below level 7 they end with this leader's term.
+    std::map<ApplicationId, Caution> cautions_;      ///< Below level 7 they end with this leader's term.
+    std::map<std::uint64_t, ApplicationId> halted_;  ///< by the instances that keep_waiting() has refused
 };
 
 }  // namespace fulmar::sequencer
