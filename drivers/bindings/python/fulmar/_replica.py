@@ -54,10 +54,10 @@ def follow(name: str, version: int, factory: Callable[[], Application], argv: Se
 
 
 def _build() -> str:
-    """Returns a digest of the imported modules that are not in the standard library, and the versions that run them."""
-    digest = hashlib.sha256()
+    """Returns a digest of the imported modules other than the standard library and Fulmar, and the versions that run them."""
+    digest, foreign = hashlib.sha256(), {*sys.stdlib_module_names, 'fulmar'}
     for name, module in sorted(sys.modules.copy().items()):
-        if name == '__main__' or name.partition('.')[0] not in sys.stdlib_module_names:
+        if name == '__main__' or name.partition('.')[0] not in foreign:
             # A lazy module would be imported by getattr().
             with contextlib.suppress(AttributeError, KeyError, OSError, TypeError):
                 fields = object.__getattribute__(module, '__dict__')

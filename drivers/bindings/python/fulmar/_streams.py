@@ -21,7 +21,7 @@ _CAUSES = {1: 'PURGED', 2: 'NOT_RECORDED', 3: 'BROKEN_OFF', 4: 'DAMAGED', 5: 'OV
 class Gap(NamedTuple):
     """Messages of the publisher `source` are or may be missing after `position`."""
 
-    cause: str  #: "PURGED", "NOT_RECORDED", "BROKEN_OFF", "DAMAGED", "OVERRUN", "OUTAGE" or "MISSED". Later releases may add others.
+    cause: str  #: "PURGED", "NOT_RECORDED", "BROKEN_OFF", "DAMAGED", "OVERRUN", "OUTAGE" or "MISSED". Releases may add others.
     source: int
     position: int
     length: int  #: in bytes of the stream, or for "OVERRUN" and "MISSED" in datagrams; 0 if it is not known

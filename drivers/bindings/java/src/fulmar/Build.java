@@ -31,6 +31,13 @@ final class Build {
     static String of(Class<?> main) {
         Build build = new Build();
         Path origin = originOf(main);
+        Path library = originOf(Build.class);
+        // An upgrade of Fulmar's jar is no new program, so it ends no halt.
+        if (library != null && !library.equals(origin) && library.toString().endsWith(".jar")) {
+            build.add(library);
+        }
+        String runtime = Runtime.version() + " " + Long.toHexString(build.sum.getValue());
+        build.sum.reset();
         if (origin != null) {
             build.add(origin);
         }
@@ -41,7 +48,7 @@ final class Build {
                 }
             }
         }
-        return "java-" + Long.toHexString(build.sum.getValue()) + " on " + Runtime.version();
+        return "java-" + Long.toHexString(build.sum.getValue()) + " on " + runtime;
     }
 
     /** Returns the jar, the folder or the source file of a class, or null if it has none. */
