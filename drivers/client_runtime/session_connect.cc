@@ -1,5 +1,6 @@
 // The clients of a cluster and of an archive connect here, because they ask the system for a route. Without a
 // route their channel for replies stays on loopback, and connecting says which server it could not reach.
+#include <cstdio>
 #include <string>
 #include <utility>
 
@@ -51,7 +52,10 @@ std::unique_ptr<connecting::EndpointSearch> search_for(Client& client, const std
 ClusterResult<std::unique_ptr<ClusterClient>> ClusterClient::connect(
     Client& client, ClusterClientOptions options) {
     choose_channel(client, endpoints_to_reach(options), options.egress_channel);
-    return cluster_client::connect(client, std::move(options));
+    FULMAR_TRY(cluster, cluster_client::connect(client, std::move(options)));
+    cluster->session_->linger(
+        [](const ClusterError& error) { (void)std::fprintf(stderr, "fulmar: %s\n", error.message.c_str()); });
+    return cluster;
 }
 
 ClusterResult<std::unique_ptr<AsyncClusterConnect>> ClusterClient::async_connect(

@@ -1,4 +1,6 @@
 // Topics on this machine's routes, and on a Transport.
+#include <cstdio>
+
 #include "archive_client/topic_reading.h"
 #include "archive_client/topic_writing.h"
 #include "fulmar/transport.h"
@@ -23,7 +25,8 @@ Result<std::unique_ptr<TopicReader>> TopicReader::open(
 std::unique_ptr<TopicWriter> TopicWriter::open(
     Client& client, std::string name, const TopicOptions& options) {
     auto writing = std::make_unique<Core>(client, std::move(name), options, connector_on(client));
-    writing->close_at_end();
+    writing->close_at_end(
+        [](const Error& error) { (void)std::fprintf(stderr, "fulmar: %s\n", error.message.c_str()); });
     return std::make_unique<TopicWriter>(std::move(writing));
 }
 

@@ -226,7 +226,7 @@ TopicWriter::~TopicWriter() {
     if (writing_ == nullptr || !writing_->must_close_) {
         return;
     }
-    if (const Status closed = close(); !closed && writing_->on_error_) {
+    if (const Status closed = close(); !closed) {
         writing_->on_error_({ErrorCode::kGeneric,
             closed.error().message + "; see \"A close reports what is left\" in CHANGELOG.md"});
     }

@@ -21,8 +21,12 @@ class TopicWriting : private TopicLink::User {
     virtual ~TopicWriting() = default;
 
     [[nodiscard]] Client& client() const { return link_.client(); }
-    /// The writer's destructor calls close(). Without this it is as if its process had died.
-    void close_at_end() { must_close_ = true; }
+    /// The writer's destructor calls close(), and tells on_error or else `on_left` of a failure. Without this
+    /// it is as if its process had died.
+    void close_at_end(ErrorHandler on_left) {
+        must_close_ = true;
+        on_error_ = on_error_ ? on_error_ : std::move(on_left);
+    }
 
   private:
     friend class fulmar::TopicWriter;
@@ -45,7 +49,7 @@ class TopicWriting : private TopicLink::User {
     /// An old answer counts too, so that a seldom offer succeeds. A flush tells what that has lost.
     [[nodiscard]] bool is_recorded() const { return open_run_ && is_followed_; }
 
-    const ErrorHandler on_error_;
+    ErrorHandler on_error_;
     TopicLink link_;
     client::Requested<ExclusivePublication> publication_;
     std::string channel_;

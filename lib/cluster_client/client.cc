@@ -61,6 +61,9 @@ ClusterResult<std::unique_ptr<ClusterClient>> cluster_client::connect(
 ClusterClient::ClusterClient(std::unique_ptr<Session> session) : session_(std::move(session)) {}
 ClusterClient::~ClusterClient() {
     client::leave_if_inherited(session_);
+    if (session_ != nullptr) {
+        session_->deliver_at_end();
+    }
 }
 
 int ClusterClient::poll(Instant now) {

@@ -90,6 +90,10 @@ class Session {
     }
     OfferResult offer(std::span<const std::byte> message);
     void close();
+    /// From now on deliver_at_end() waits. `on_left` stands in for on_error there.
+    void linger(void (*on_left)(const ClusterError&)) { on_left_ = on_left; }
+    /// Waits for the open commands while they make progress, and reports the rest. It calls no other handler.
+    void deliver_at_end();
     /// Ends without a word to the cluster, so that a new session can take over what this one holds there.
     void give_up(std::string why) {
         end(EndReason::kTimedOut, {ClusterErrorCode::kNotConnected, std::move(why)});
@@ -203,6 +207,7 @@ class Session {
     Instant ask_at_{};      ///< when to ask around again
     base::Backoff ask_backoff_{kSilence, seconds(1)};
     bool is_asking_ = false;  ///< all members are told what is open
+    void (*on_left_)(const ClusterError&) = nullptr;
     bool is_idle_ = false;    ///< at the last watch
     bool has_heard_ = false;  ///< since the last watch
     bool has_said_ = false;   ///< the same

@@ -10,6 +10,7 @@ namespace fulmar::cluster_client {
 namespace {
 
 constexpr Duration kWatchInterval = milliseconds(5);
+constexpr Duration kClosePatience = seconds(5);
 constexpr Duration kKeepAliveInterval = seconds(1);
 /// After this long without a reply the presumed leader is sent everything again too. A leader that lives
 /// puts it into the log twice, so it gets more time than kSilence.
@@ -115,6 +116,39 @@ void Session::close() {
     if (!ended_) {
         say_goodbye();
         end(EndReason::kClosed, {ClusterErrorCode::kNotConnected, "the session with the cluster was closed"});
+    }
+}
+
+void Session::deliver_at_end() {
+    if (on_left_ == nullptr || ended_ || commands_.is_empty()) {
+        return;
+    }
+    ClusterClientOptions& options = init_.options;
+    const auto on_error = std::exchange(options.on_error, nullptr);
+    std::size_t unknown = 0;
+    options.on_reply = [&](const ClusterReply& reply) {
+        unknown += reply.outcome == ClusterOutcome::kUnknown ? 1U : 0U;
+    };
+    options.on_answer = nullptr;
+    options.on_message = nullptr;
+    options.on_new_leader = nullptr;
+    if (client().check_may_wait()) {
+        Waiter waiter(client());
+        for (Instant progress_at = client().now();
+             !ended_ && !commands_.is_empty() && client().now() - progress_at < kClosePatience;) {
+            const std::size_t before = commands_.size();
+            if (poll(client().now()) == 0 && !client().wait_step()) {
+                waiter.idle(0, next_due(client().now()));
+            }
+            progress_at = commands_.size() < before ? client().now() : progress_at;
+        }
+    }
+    close();
+    options.on_reply = nullptr;
+    if (unknown > 0) {
+        (on_error ? on_error : on_left_)({ClusterErrorCode::kUnknownOutcome,
+            "the session closes, and " + std::to_string(unknown) +
+                " of its commands may not be applied: await their replies first to learn which"});
     }
 }
 

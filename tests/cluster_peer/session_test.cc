@@ -139,6 +139,21 @@ TEST_CASE(
     CHECK(value_of(bench.cluster->call(message(7, 32))).bytes == message(7, 32));
 }
 
+TEST_CASE("cluster peer: a client's end waits for its open commands" *
+          doctest::skip(variable("CLUSTER_IS_OURS").empty())) {
+    Bench watcher;
+    Bench bench;
+    const std::int64_t before = value_of(watcher.cluster->call(message(0, 32))).position;
+    std::int64_t sent = 0;
+    while (sent < 20'000 && bench.cluster->send(message(1, 288)).is_ok()) {
+        ++sent;
+    }
+    bench.cluster.reset();
+    CHECK(sent > 0);
+    CHECK(bench.echoed.empty());
+    CHECK(value_of(watcher.cluster->call(message(0, 32))).position - before > sent * 288);
+}
+
 TEST_CASE("cluster peer: the session goes on when its leader dies" *
           doctest::skip(variable("CLUSTER_LEADER_DIES").empty())) {
     const bool is_ours = !variable("CLUSTER_IS_OURS").empty();
