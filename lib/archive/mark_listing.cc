@@ -52,7 +52,7 @@ void MarkListing::step() {
     if (state_ == State::kTurns || sidecar_.is_busy()) {
         return;
     }
-    if (state_ == State::kTurnsRead && !slices_.empty()) {
+    if (state_ == State::kTurnsRead && (!slices_.empty() || has_failed())) {
         return finish();
     }
     if (state_ <= State::kSearch) {

@@ -25,6 +25,8 @@ class MarkListing final : public StorageTask {
     [[nodiscard]] const std::vector<Slice>& slices() const { return slices_; }
     /// Where the segment or the recording ends.
     [[nodiscard]] std::int64_t end() const { return end_; }
+    /// The turns could not be read. Times would give another order.
+    [[nodiscard]] bool has_failed() const { return sidecar_.error().has_value(); }
 
   private:
     enum class State : std::uint8_t { kTurns, kTurnsRead, kSearch, kOpen, kRead, kClose };

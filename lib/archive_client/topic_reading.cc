@@ -83,8 +83,12 @@ TopicQuestion TopicReading::question() const {
 
 void TopicReading::on_answer() {
     const archive::TopicState& topic = link_.topic();
-    // An archive of release 0.5.0 has no turns.
-    is_free_ = topic.turn < 0 || std::exchange(seen_turn_, topic.turn) == topic.turn;
+    const auto unread = std::ranges::count_if(tracks_, [this](const auto& entry) {
+        const RunFacts* run = facts_of(entry.first);
+        return run != nullptr && entry.second.read_to < run->taken;
+    });
+    // An archive of release 0.5.0 has no turns. A reader of several runs needs an answer after each commit.
+    is_free_ = topic.turn < 0 || (std::exchange(seen_turn_, topic.turn) == topic.turn && unread <= 1);
     if (const auto wanted = tracks_.find(std::exchange(slices_wanted_, {.run = -1}).run);
         wanted != tracks_.end()) {
         wanted->second.slices.assign(topic.slices);

@@ -142,6 +142,9 @@ class TopicAnswering final : public Listing {
         }
         const auto done = std::exchange(marks_, nullptr);
         std::vector<Slice> slices = done->slices();
+        if (slices.empty() && done->has_failed()) {
+            return true;  // The reader asks again.
+        }
         if (slices.empty()) {
             slices.push_back({done->end(), run->began_ms});
         }
