@@ -43,7 +43,8 @@ STREAM_GUIDE, GUIDE = ([f'apps/manual/{page}' for page in re.findall(r'\n\d+\. .
 
 def all_pages():
     folders = ('.github', 'apps', 'lib', 'perf', 'scripts', 'tests')
-    return ['README.md', 'CHANGELOG.md', *sorted(str(page.relative_to(ROOT)) for folder in folders for page in (ROOT / folder).rglob('*.md'))]
+    pages = (str(page.relative_to(ROOT)) for folder in folders for page in (ROOT / folder).rglob('*.md'))
+    return ['README.md', 'CHANGELOG.md', *sorted(pages)]
 
 
 def fenced(text):

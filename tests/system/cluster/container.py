@@ -177,7 +177,8 @@ class State(ContainerTest):
         cluster.start_pairs()
         self.await_verdict(cluster, member, 'has started from a snapshot to which its service wrote nothing')
         before = member.status()
-        await_that(lambda: cluster.await_answers() or member.status()['log_end'] > before['log_end'] + (400 << 10), 'more log', 90)
+        await_that(lambda: cluster.await_answers() or member.status()['log_end'] > before['log_end'] + (400 << 10),
+                   'more log', 90)
         self.assertEqual([member.status()[key] for key in ('log_begin', 'snapshot')], [before['log_begin'], before['snapshot']])
 
     def behind_empty_snapshots(self, is_new=False):
@@ -336,7 +337,8 @@ class SmallDisks(ContainerTest):
             await_that(lambda: cluster.fulmar(member, 'status').stdout.startswith('Stopped'), 'the wait', 90, member.process)
             self.await_verdict(cluster, member, 'no snapshot succeeds, so requests wait')
             self.assertEqual(member.status()['log_begin'], 0)
-            answered = await_that(lambda: (state := said(cluster.containers[member]))['timers'] == 0 and state['requests'], 'a pause')
+            answered = await_that(lambda: (state := said(cluster.containers[member]))['timers'] == 0 and state['requests'],
+                                  'a pause')
             run(['mount', '-o', 'remount,size=32m', member.dir])
             await_that(lambda: said(cluster.containers[member])['requests'] > answered + 50, 'more requests', 40, member.process)
 

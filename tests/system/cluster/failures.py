@@ -34,7 +34,8 @@ class Failures(ClusterTest):
         pathlib.Path(self.trigger + '.empty').touch()
         self.verb(leader, 'snapshot')
         for member in set(MEMBERS) - {leader}:
-            await_that(lambda: 'cluster service 0 wrote nothing' in self.nodes[member].stderr, 'the reason', 15, self.nodes[member])
+            await_that(lambda: 'cluster service 0 wrote nothing' in self.nodes[member].stderr, 'the reason', 15,
+                       self.nodes[member])
             self.assertEqual([name for name in os.listdir(self.directory(member)) if name.endswith('.snapshot')], [])
         os.unlink(self.trigger + '.empty')
         self.snapshot()

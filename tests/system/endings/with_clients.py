@@ -68,8 +68,10 @@ class WithClients(ArchiveTest):
         channel = f'aeron:udp?endpoint=localhost:{udp_port()}|term-length=1m'
         for stream, is_read in (1, True), (2, False):
             driver = self.driver(directory=f'{self.dir}-{stream}')
-            reader = self.start([FULMAR, 'sub', '--dir', self.clients.dir, '--channel', channel + '|rcv-wnd=16k', '--stream', stream])
-            writer = self.start([FULMAR, 'pub', '--dir', driver.dir, '--channel', channel, '--stream', stream], stdin=subprocess.PIPE)
+            reader = self.start([FULMAR, 'sub', '--dir', self.clients.dir, '--channel', channel + '|rcv-wnd=16k',
+                                 '--stream', stream])
+            writer = self.start([FULMAR, 'pub', '--dir', driver.dir, '--channel', channel, '--stream', stream],
+                                stdin=subprocess.PIPE)
             writer.send('first\n')
             reader.await_line('first')
             reader.child.send_signal(signal.SIGSTOP)
