@@ -271,6 +271,10 @@ void StateComparison::on_kept(const KeptSnapshot& snapshot, const OrderState& or
     if (is_equal && !is_own && guard_.cause() != 0) {
         agreement_.on_equal_state(order.index());
     }
+    // A replica that catches up cannot report yet. It does so when it joins, and the snapshot's writer
+    // compares.
+    const bool is_uncompared = !is_equal && !timed_.periods_live;
+    at_join_ = is_own ? AtJoin::kRecords : is_uncompared ? AtJoin::kReports : AtJoin::kNothing;
     // The first hash in the log counts. So the snapshot's writer, whose state would spread, leaves the report
     // to the others. Among three or more, equal replicas report too, or the one that differs would be first.
     const bool reports = (writers == 1 || !is_own) && (writers > 2 || !is_equal);
@@ -280,9 +284,13 @@ void StateComparison::on_kept(const KeptSnapshot& snapshot, const OrderState& or
 }
 
 void StateComparison::on_joined(const SourceState& group, std::uint64_t index) {
-    const bool is_due = group.writers.size() > 1 && agreement_.has_acceptance() && !rules_.hand_over();
-    const StateAt* state = is_due ? record_cheaply(0, index) : nullptr;
-    if (state != nullptr && !agreement_.is_yielding() && !agreement_.is_overruled()) {
+    if (group.writers.size() <= 1 || rules_.hand_over()) {
+        return;
+    }
+    const AtJoin task = agreement_.has_acceptance() ? AtJoin::kReports : at_join_;
+    const StateAt* state = task != AtJoin::kNothing ? record_cheaply(0, index) : nullptr;
+    if (state != nullptr && task == AtJoin::kReports && !agreement_.is_yielding() &&
+        !agreement_.is_overruled()) {
         to_report_ = *state;
     }
 }

@@ -163,6 +163,8 @@ class StateComparison {
 
     const RecordsHash* records_ = nullptr;
     bool has_met_records_ = false;
+    /// What the last kept snapshot leaves to do when a writer joins.
+    enum class AtJoin : std::uint8_t { kNothing, kRecords, kReports } at_join_ = AtJoin::kNothing;
     bool has_matched_unnamed_ = false;  // So the replicas that name no kind have this replica's.
 
     HashWatch watch_;
