@@ -18,7 +18,9 @@
 #include "archive/segment_repair.h"
 #include "backup/new_file.h"
 #include "drivers/archive_runtime/directory_lock.h"
+#include "drivers/files/whole_file.h"
 #include "drivers/flags/number_flags.h"
+#include "drivers/output/output.h"
 
 namespace fulmar::cli {
 
@@ -176,15 +178,30 @@ bool rebuild_segment(ArchiveStorage& storage, ArchiveStorage& other, const Repai
     return false;
 }
 
-/// A repair then makes the checksums again, where the other copy has the same bytes.
-Status add_empty_sidecar(
-    ArchiveStorage& storage, const RepairOptions& options, const Copy& copy, std::int64_t base) {
+/// Replaces a lost file of checksums. Only that of a backup of this archive has a topic's order. Otherwise
+/// the file begins empty if `is_needed`, and a repair makes the checksums where the copy has the same bytes.
+Status add_sidecar(ArchiveStorage& storage, const RepairOptions& options, const Copy& copy, const Copy& good,
+    std::int64_t base, bool is_needed) {
     const std::string name = archive::sidecar_name(copy.recording.id, base);
     if (std::error_code unknown; std::filesystem::exists(options.dir + "/" + name, unknown) || unknown) {
         return Done{};
     }
     std::vector<std::byte> slots(archive::sidecar_length(copy.shape.segment_length));
     archive::write_sidecar_header(slots.data(), base, copy.shape.segment_length);
+    const bool is_backup = good.recording.id == copy.recording.id &&
+                           good.recording.start_timestamp == copy.recording.start_timestamp &&
+                           good.shape.segment_length == copy.shape.segment_length;
+    const auto kept = drivers::read_whole_file(
+        options.copy_dir + "/" + name, {.limit = static_cast<std::size_t>(copy.shape.segment_length) * 2});
+    if (is_backup && kept && kept->size() >= archive::kSidecarSlotLength) {
+        slots.assign_range(std::as_bytes(std::span(*kept)));
+    } else {
+        drivers::print_error_line(
+            name + " gets new checksums, so a topic's readers merge that segment by time");
+        if (!is_needed) {
+            return Done{};
+        }
+    }
     backup::NewFile file(storage.hub(), name + ".new", slots.size(), backup::NewFile::IfExists::kReplace);
     file.complete(name, slots);
     storage.run(file);
@@ -192,12 +209,12 @@ Status add_empty_sidecar(
 }
 
 Status repair_segment(ArchiveStorage& storage, ArchiveStorage& other, const RepairOptions& options,
-    const Copy& copy, archive::GoodBytes& good, std::int64_t base, Outcome& outcome) {
+    const Copy& copy, const Copy& good_copy, archive::GoodBytes& good, std::int64_t base, Outcome& outcome) {
     const auto subject = subject_of(copy, options, base, end_of(storage, copy, base));
     if (subject.from >= subject.until) {
         return Done{};
     }
-    FULMAR_TRY_VOID(add_empty_sidecar(storage, options, copy, base));
+    FULMAR_TRY_VOID(add_sidecar(storage, options, copy, good_copy, base, true));
     SegmentRepair repair(storage.hub(), subject, good);
     storage.run(repair, &other);
     if (repair.error()) {
@@ -227,14 +244,15 @@ Result<Outcome> repair(const RepairOptions& options) {
     ProgressLine progress("repairing segment", missing.size() + present.size());
     for (const std::int64_t base : missing) {
         progress.next();
+        FULMAR_TRY_VOID(add_sidecar(storage, options, copy, good, base, false));
         if (rebuild_segment(storage, other, options, copy, good, bytes, base, outcome)) {
-            FULMAR_TRY_VOID(repair_segment(storage, other, options, copy, bytes, base, outcome));
+            FULMAR_TRY_VOID(repair_segment(storage, other, options, copy, good, bytes, base, outcome));
         }
     }
     for (const SegmentFile& file : present) {
         progress.next();
         if (file.base + copy.shape.segment_length > copy.recording.start_position) {
-            FULMAR_TRY_VOID(repair_segment(storage, other, options, copy, bytes, file.base, outcome));
+            FULMAR_TRY_VOID(repair_segment(storage, other, options, copy, good, bytes, file.base, outcome));
         }
     }
     for (Damage& damage : outcome.remaining) {

@@ -180,8 +180,9 @@ void TopicWriting::on_answer() {
             if (stored < durable_ && (!is_new || run.entry < run.join) &&
                 std::exchange(lacked_from_, stored) != stored) {
                 loss_ = Error{ErrorCode::kGeneric,
-                    link_.about("the archive lacks messages from the position " + std::to_string(stored) +
-                                " on that were durable, as after a restore: send them again")};
+                    link_.about("the archive lacks messages between the positions " + std::to_string(stored) +
+                                " and " + std::to_string(durable_) +
+                                " that were durable, as after a restore: send them again")};
             }
             follow(run);
             last_run_ = number;

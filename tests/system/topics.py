@@ -502,6 +502,17 @@ class Topics(ArchiveTest):
         self.archive('archive', None, '--topic', 't')
         self.assertEqual(self.read().stdout, numbers(1, 8))
 
+    def test_a_repair_takes_the_order_from_a_backup(self):
+        for folder in self.scratch, f'{self.scratch}/backup':
+            with tarfile.open(TURNS_GOLDEN) as sample:
+                sample.extractall(folder)
+        os.remove(f'{self.scratch}/archive/0-0.crc')
+        repaired = run([FULMAR, 'archive', 'repair', '0', '--archive-dir', f'{self.scratch}/archive',
+                        '--copy', f'{self.scratch}/backup/archive'])
+        self.assertEqual((repaired.returncode, repaired.stderr), (0, ''))
+        self.archive('archive', None, '--topic', 't')
+        self.assertEqual(self.read().stdout, numbers(1, 8))
+
 
 class Deaths(ArchiveTest):
     def test_a_killed_subscriber_holds_nobody_back_and_a_stopped_one_is_not_dead(self):
