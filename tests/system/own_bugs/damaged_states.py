@@ -73,6 +73,18 @@ class DamagedStates(BookTest):
         self.do('continue', 'book')
         await_that(lambda: self.kept() == undisputed, 'only the undisputed snapshot', 30)
 
+    def test_a_replica_that_returns_is_compared_with_the_writer_of_a_drifted_snapshot(self):
+        sound, = self.serve()
+        self.live('x', bug='drifts')
+        self.do('snapshot', 'book')
+        await_that(self.kept, 'a snapshot')
+        sound.finish()
+        self.desk.ask('odd')
+        self.do('snapshot', 'book')
+        await_that(lambda: len(self.kept()) == 2, 'the drifted snapshot')
+        self.begin('a')
+        self.await_trouble('snapshots_disputed', 10)  # A comparison by time would come later.
+
     def test_a_replay_tries_the_migration(self):
         def replay(bug, *flags):
             told = json.loads(run(['env', 'VERSION=2', f'BUG={bug}', BOOK, '--replay', self.leader.dir, '--tool', FULMAR, *flags],
