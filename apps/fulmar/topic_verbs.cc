@@ -106,11 +106,16 @@ Status publish_topic(const ArchiveServer& server, const std::string& name, const
     Status done = Done{};
     const auto take = [&] {
         const auto taken = next();
-        done = taken ? done : Unexpected{taken.error()};
+        if (!taken) {
+            done = Unexpected{taken.error()};
+        }
         return taken ? *taken : std::nullopt;
     };
     for (std::optional<std::string_view> message; done && (message = take()); sent += done ? 1 : 0) {
-        OfferResult result(0);
+        OfferResult result = writer->offer(std::as_bytes(std::span(*message)));
+        if (result) {
+            continue;
+        }
         done = await_topic(waiter, *writer, server.timeout_s, [&] {
             result = writer->offer(std::as_bytes(std::span(*message)));
             return result || result.is_bad_length();
