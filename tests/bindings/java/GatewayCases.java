@@ -309,9 +309,10 @@ public final class GatewayCases {
     static void testACloseThrowsIfAMessageMayBeLost() throws Exception {
         Gateway gateway = openWithoutThread();
         gateway.send("x", LONG);
-        Thread.currentThread().interrupt(); // The close then gives up at once.
-        Cases.fails(FulmarException.class, "1 of its requests may not be in the order", gateway::close);
-        Thread.interrupted();
+        try (Gateway newer = open()) {
+            Cases.equal(newer.call("x", LONG).text(), "x");
+            Cases.fails(FulmarException.class, "1 of its", gateway::close);
+        }
         gateway.close();
     }
 
