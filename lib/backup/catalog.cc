@@ -72,6 +72,10 @@ Status Catalog::add(const Manifest& manifest, const Hash& hash, std::uint64_t le
     } else if (const auto* pruning = std::get_if<Pruning>(&manifest.content)) {
         prunings_.push_back({*pruning, manifest.number});
         forget_before(keeps_pruned_ ? 0 : pruning->first_kept);
+        // A cut at a gap's end keeps its manifest, but the backup now begins there.
+        std::erase_if(gaps_,
+            [this](const auto& each) { return pieces_.empty() || each.manifest < pieces_.front().manifest; });
+        last_gap_ns_ = gaps_.empty() ? 0 : last_gap_ns_;
     }
     return Done{};
 }
@@ -107,7 +111,6 @@ void Catalog::forget_before(std::uint64_t manifest) {
     // A gap goes with the last log before it, even if its manifest stays.
     const std::uint64_t first = manifest == 0 || pieces_.empty() ? manifest : pieces_.front().manifest;
     std::erase_if(gaps_, [first](const auto& each) { return each.manifest < first; });
-    last_gap_ns_ = gaps_.empty() ? 0 : last_gap_ns_;
     std::erase_if(members_, is_removed);
     std::erase_if(applications_, is_removed);
     std::erase_if(prunings_, is_removed);
