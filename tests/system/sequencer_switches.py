@@ -23,8 +23,8 @@ class Switches(SequencerTest):
         return self.start([PEER, 'build', build, '--dir', self.clients.dir, '--members', self.cluster.ingress(),
                            '--replica', name, *args])
 
-    def waiting(self, build, name):
-        replica = self.begin(build, name)
+    def waiting(self, build, name, *args):
+        replica = self.begin(build, name, *args)
         await_that(lambda: 'waits for `fulmar sequencer switch' in replica.stderr, 'it waits', 30, replica)
         return replica
 
@@ -149,7 +149,7 @@ class Switches(SequencerTest):
 
     def hold_hand_over(self, seconds=60):
         """Returns the command, and an incoming replica that stands still in its load_snapshot."""
-        new = self.waiting('7,7', 'slow')
+        new = self.waiting('7,7', 'slow', '--no-check-snapshots')  # The trial of a check would stand still too.
         command = self.start(self.words('sequencer', 'switch', 'counter', '--to', 7, '--timeout', seconds))
         await_that(lambda: ') T ' in pathlib.Path(f'/proc/{new.pid}/stat').read_text(), 'it stops', 30, new)
         return command, new

@@ -61,7 +61,7 @@ class DamagedStates(BookTest):
         self.assert_refused(self.tool('switch', 'book', '--to', 2, '--json', '--timeout', 60), 1, 'no state has a majority')
 
     def test_a_drifted_snapshot_raises_the_alarm_and_goes_under_the_next_leader(self):
-        self.serve('ab', members=3, bug='drifts')
+        self.serve('ab', members=3, sequencer={'on-divergence': 'continue'}, bug='drifts')
         self.do('snapshot', 'book', 'b')
         undisputed = await_that(self.kept, 'a snapshot')
         self.desk.ask('odd')
@@ -79,9 +79,10 @@ class DamagedStates(BookTest):
         self.do('snapshot', 'book')
         await_that(self.kept, 'a snapshot')
         sound.finish()
-        self.desk.ask('odd')
+        odd = self.desk.post('odd')
+        self.desk.answer(odd)
         self.do('snapshot', 'book')
-        await_that(lambda: len(self.kept()) == 2, 'the drifted snapshot')
+        await_that(lambda: self.kept()[-1] >= self.desk.index(odd), 'the drifted snapshot')
         self.begin('a')
         self.await_trouble('snapshots_disputed', 10)  # A comparison by time would come later.
 
@@ -141,6 +142,8 @@ class DamagedStates(BookTest):
             self.do('snapshot', 'book', '--drop', index)
             self.assertEqual(corrected.wait(), RESTART)
         self.live('a')
+        self.await_advice('continue book')
+        self.do('continue', 'book')
         self.assertEqual(self.desk.ask(0), 'position 6')
 
     def test_a_wrong_answer_costs_only_one_sound_snapshot(self):

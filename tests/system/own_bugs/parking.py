@@ -128,7 +128,7 @@ class Parking(BookTest):
         odd = self.desk.post('odd')
         first.wait()
         self.park('throws')
-        self.live('corrected', version=2)
+        self.live('corrected', '--no-await-switch', version=2)
         self.assertIn('rejected', self.desk.answer(odd))
 
     def test_gateways_are_refused_while_replicas_that_remember_nothing_restart(self):
