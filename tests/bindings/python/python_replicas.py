@@ -95,7 +95,7 @@ class Replicas(MemberTest):
         self.assertRaises(fulmar.RefusedError, gateway.call, b'echo')
         with self.assertLogs('fulmar') as logged:
             gateway.send(b'echo')
-            gateway.close()
+            await_that(lambda: logged.output, 'the refusal in the log')
         self.assertIn('nobody has asked for its result', logged.output[-1])
 
     def status(self):

@@ -85,6 +85,7 @@ class Claims(SystemTest):
         self.assertIn('claim state: audit', run([FULMAR, 'stat', '--dir', self.leader.driver_dir]).stdout)
 
         # It still has all that it needs, and its next snapshot lets the gateways go on.
+        self.command('continue', 'audit')
         audit = self.replica('audit')
         self.assertIn('from member 0', audit.await_line('began with'))
         await_that(lambda: self.status()['inputs'] == 'taken', 'taken inputs', 20)
