@@ -246,7 +246,7 @@ constexpr auto kTable = std::to_array<KindRow>({
         "[[{?holds}give the disks more space, or remove the cause of the failed snapshots and run <cluster snapshot> twice|"
         "first make room for two snapshots and a segment on every member's disk; then run <cluster "
         "snapshot>, and again when the status shows the new snapshot, so that old log is removed]]"},
-    {Kind::kDiskSlow, "disk_slow", kWarning, kMember, "fulmar_troubles", "FulmarTroubleLasts",
+    {Kind::kDiskSlow, "disk_slow", kNotice, kMember, "fulmar_cluster_slow_vote_seconds", "",
         "{its} disk is slow[[ ({time} to store a vote)]], so elections and commits take longer",
         "[[{?stops}wait for the election, and ]]check whether the disk is throttled or shared, or use a quicker one"},
     {Kind::kMayFoundAlone, "may_found_alone", kWarning, kMember, "fulmar_cluster_may_found_alone",
