@@ -108,9 +108,7 @@ void Catalog::forget_before(std::uint64_t manifest) {
     const auto is_removed = [&](const auto& each) { return each.manifest < manifest; };
     std::erase_if(links_, [&](const Link& each) { return each.number < manifest; });
     std::erase_if(pieces_, is_removed);
-    // A gap goes with the last log before it, even if its manifest stays.
-    const std::uint64_t first = manifest == 0 || pieces_.empty() ? manifest : pieces_.front().manifest;
-    std::erase_if(gaps_, [first](const auto& each) { return each.manifest < first; });
+    std::erase_if(gaps_, is_removed);
     std::erase_if(members_, is_removed);
     std::erase_if(applications_, is_removed);
     std::erase_if(prunings_, is_removed);
