@@ -150,7 +150,10 @@ struct Bound final : Application, RecordsHash {
         const auto is_done = snapshot.step(file);
         return is_done && *is_done ? file : Bytes();
     }
-    bool loads(const Bytes& file) { return HostLoad(host, replica).take(file).has_value(); }
+    bool loads(const Bytes& file) {
+        REQUIRE_FALSE(file.empty());
+        return HostLoad(host, replica).take(file) && host.wake();
+    }
     /// Goes on to the next comparison, and then reads another replica's hash for it.
     void compare(const std::function<std::uint64_t()>& hash, bool is_named) {
         do {
