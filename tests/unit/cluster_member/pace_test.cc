@@ -25,7 +25,7 @@ struct Calling final : ClusterService {
 struct PacedSequencer {
     explicit PacedSequencer(std::int32_t socket_buffer)
         : scene(0, raft::Durability::kQuorum, {}, kMembers, socket_buffer) {
-        scene.options = {};
+        scene.options = {.may_found = true};
         scene.driver_options.term_length = agent::DriverOptions().term_length;
         scene.driver_options.sparse_terms = true;
         scene.run_resources_apart(milliseconds(2));
