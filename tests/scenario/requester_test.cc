@@ -403,11 +403,14 @@ TEST_CASE_FIXTURE(RequesterScene, "gateway: its end waits for the order, and rep
         CHECK(error.empty());
         CHECK(run_until([&] { return handled().size() == 60 * message.size(); }, seconds(2)));
     }
-    SUBCASE("after the end of its driver's client") {
+    SUBCASE("after a newer gateway has taken its name") {
+        const auto newer = open_gateway(*client);
         REQUIRE(gateway->send(bytes_of('z')));
-        client->close();
-        (void)gateway->poll(client->now(), [](const Sequenced&) {});
-        REQUIRE(gateway->error());
+        const auto has_ended = [&] {
+            (void)(client->poll() + gateway->poll(client->now(), [](const Sequenced&) {}));
+            return gateway->error().has_value();
+        };
+        REQUIRE(run_until(has_ended, seconds(5)));
         gateway.reset();
         CHECK(error.find("from number 1 on may not be in the order") != std::string::npos);
     }
