@@ -102,6 +102,8 @@ class Topics(ArchiveTest):
                 self.scratch, 'archive').glob('*.rec'))
         await_that(lambda: has_recorded(b'first'), 'the recording')
         archive.child.send_signal(signal.SIGSTOP)
+        threads = pathlib.Path(f'/proc/{archive.pid}/task')
+        await_that(lambda: all('T (stopped)' in path.read_text() for path in threads.glob('*/status')), 'the archive stops')
         for number in range(3000):
             feed.sendto(b'%d' % number, address)
         archive.child.send_signal(signal.SIGCONT)

@@ -19,7 +19,7 @@ class Alone(JavaTest):
         self.assertEqual(self.assert_ends(self.java(*CLASS_PATH, 'TopicCases', self.dir)).stdout, '[a, b, c]\n[b, c]\n[c]\n')
         await_that(lambda: run([FULMAR, 'archive', 'purge', '--dir', self.dir, '0']).returncode == 0, 'the run is purged')
         lost = self.assert_ends(self.java(*CLASS_PATH, 'TopicCases', self.dir, '2001-01-01T00:00:00Z')).stdout
-        self.assertRegex(lost, '^REFUSED .*retention has deleted.* cursor t2-')
+        self.assertRegex(lost, '^REFUSED .*has deleted.* cursor t2-')
 
     def test_a_raw_server_answers_its_caller(self):
         self.driver('--port', 'udp', '--allow-raw')

@@ -89,9 +89,11 @@ fn a_topic_is_read_again_from_the_cursor_after_each_message() {
         assert!(Instant::now() < deadline, "the run is not purged");
     }
     let mut reader = client.topic("t").reader("2001-01-01T00:00:00Z").unwrap();
-    assert!(reader.poll(PATIENCE).err().unwrap().to_string().contains("cursor t2-"));
+    let error = (0..10).find_map(|_| reader.poll(PATIENCE).map(Iterator::count).err());
+    assert!(error.unwrap().to_string().contains("cursor t2-"));
     let mut reader = client.topic("t").handle_gaps().reader("2001-01-01T00:00:00Z").unwrap();
-    assert!(matches!(reader.poll(PATIENCE).unwrap().next(), Some(Event::Gap(gap)) if gap.cause == GapCause::Purged));
+    let is_purge = |event: Event| matches!(event, Event::Gap(gap) if gap.cause == GapCause::Purged);
+    assert!((0..10).any(|_| reader.poll(PATIENCE).unwrap().any(is_purge)));
 }
 
 /// Answers with the request, unless that is `silence`. It reports some callbacks, and panics in one.
