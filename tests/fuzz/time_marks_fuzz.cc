@@ -75,13 +75,13 @@ void check_search(StorageHub& hub, const MarkSearch::Subject& subject) {
 }
 
 void check_listing(StorageHub& hub, const MarkSearch::Subject& subject, std::int64_t from) {
-    MarkListing listing(hub, subject, from);
+    MarkListing listing(hub, subject, from, 0);
     run(hub, listing);
     FUZZ_CHECK(listing.end() > from && listing.end() <= subject.end_position);
     Slice before{from, -MarkListing::kSliceMs};
     for (const Slice& slice : listing.slices()) {
         FUZZ_CHECK(slice.until > from && slice.until >= before.until && slice.until <= listing.end());
-        FUZZ_CHECK(slice.earliest_ms >= before.earliest_ms + MarkListing::kSliceMs);
+        FUZZ_CHECK(slice.rank >= before.rank + MarkListing::kSliceMs);
         before = slice;
     }
 }
@@ -108,7 +108,7 @@ FUZZ_TARGET(time_marks)(const std::uint8_t* data, std::size_t size) {
         .time_ns = time_in(bytes.data())};
     check_search(hub, subject);
     if (from < end) {
-        check_listing(hub, subject, from);
+        check_listing(hub, subject, from, 0);
     }
     return 0;
 }
