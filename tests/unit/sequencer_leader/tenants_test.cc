@@ -117,6 +117,9 @@ TEST_CASE("sequencer_leader: a tenant never gets a name that another driver has 
     scene.open_own("acme.desk");
     CHECK(tenant_reads(scene.try_open(scene.connect(), "acme.desk"), "belongs to a tenant"));
     scene.halt_name("acme.desk");
+    CHECK(scene.try_open(scene.connect_tenant(), "acme.desk").contains("halted"));
+    REQUIRE(scene.leader.end_halt(*scene.applied.find("acme.desk")));
+    scene.run(milliseconds(2));
     scene.open_own("acme.desk");
     scene.halt_name("acme.desk");
     CHECK(scene.try_open(scene.connect(), "acme.desk") == "");

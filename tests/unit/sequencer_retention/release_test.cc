@@ -69,8 +69,9 @@ TEST_CASE("retention: a time that an operator has set releases the log, and has 
     CHECK(at.retention.view().time_kept >= seconds(30));
     CHECK(at.said.empty());
     at.grow(100);
-    CHECK(has(at.alarm(Alarm::kShortened), "less than `sequencer.retention` (30.0 s)"));
-    CHECK(at.said.size() == 1);
+    CHECK(has(at.alarm(Alarm::kShortened), "delete it before `sequencer.retention` (30.0 s)"));
+    CHECK(at.said_only_copy == 1);
+    CHECK(at.said.empty());
 }
 
 TEST_CASE("retention: an application claims the log from the older of its last two snapshots") {
@@ -144,7 +145,7 @@ TEST_CASE("retention: a required application keeps its last snapshot, and holds 
     at.run(seconds(2));
     CHECK(at.retention.pressure() == LogPressure::kNone);
     CHECK(at.released() > last.place.position);
-    CHECK(at.retention.view().alarms.empty());
+    CHECK(at.has_no_other_alarm());
 }
 
 TEST_CASE("retention: other claims give way at the limit, and an alarm names them") {

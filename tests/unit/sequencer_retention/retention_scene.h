@@ -39,6 +39,7 @@ class RetentionScene : private RetentionHost {
     ApplicationLogins named_logins;
     std::deque<ReplicaHeartbeat> replicas;  ///< Each is sent in every step, unless its `instance` is 0.
     std::vector<std::string> said;
+    int said_only_copy = 0;  ///< These warnings are not in `said`. Each scene without a backup may get one.
     std::int64_t begin = 0;
     std::int64_t end = 0;
     std::int64_t term = 1;
@@ -157,6 +158,11 @@ class RetentionScene : private RetentionHost {
         const auto found = std::ranges::find(retention.view().alarms, kind, &RetentionAlarm::kind);
         return found == retention.view().alarms.end() ? "" : found->text;
     }
+    /// Whether there is no alarm, apart from that of a log without a backup.
+    [[nodiscard]] bool has_no_other_alarm() const {
+        return std::ranges::all_of(retention.view().alarms,
+            [](const RetentionAlarm& each) { return each.kind == RetentionAlarmKind::kShortened; });
+    }
 
   private:
     template <class IsBefore>
@@ -180,7 +186,9 @@ class RetentionScene : private RetentionHost {
     std::span<const KeptSnapshot> lost_snapshots() const override { return lost; }
     std::string_view member_addresses() const override { return "0=a:1"; }
     const ApplicationLogins* logins() const override { return &named_logins; }
-    void warn(const std::string& line) override { said.push_back(line); }
+    void warn(const std::string& line) override {
+        line.contains("no backup has the log") ? (void)++said_only_copy : said.push_back(line);
+    }
     std::optional<std::int64_t> leading_term() const override {
         return term == 0 ? std::nullopt : std::optional(term);
     }

@@ -117,7 +117,7 @@ TEST_CASE("asks: an application that seemed to be a stub is asked again before g
     engine.failure.clear();
     engine.is_stub = false;
     at.keep(engine);
-    CHECK(at.retention.view().alarms.empty());
+    CHECK(at.has_no_other_alarm());
     CHECK(at.retention.view().applications.front().is_required);
     at.grow(17);
     CHECK(at.answer(engine).ask != 0);
@@ -145,7 +145,7 @@ TEST_CASE("asks: a stub fills the log until a corrected build has a snapshot") {
     at.step();
     CHECK(at.answer(mended).ask != 0);
     at.keep(mended);
-    CHECK(at.retention.view().alarms.empty());
+    CHECK(at.has_no_other_alarm());
     CHECK(at.retention.view().applications.front().is_required);
 }
 
