@@ -236,7 +236,8 @@ class SequencerOperators(SequencerTest):
         again = self.peer('count', '--replica', 'a', *operator)
         await_that(lambda: 'Halts last' in again.stderr, 'the replica waits', 30, again)
         self.assert_done(self.control('retire', 'counter', '--give-up', *operator))
-        self.assert_refused(again, 1, 'retired')
+        self.assertEqual(again.wait(30), 1, again.output())
+        self.assertIn('retired', again.stderr.splitlines()[-1])
         self.assertNotIn('live at index', again.stdout)
 
     def test_nobody_halts_anything_over_the_network_where_no_admins_are_named(self):
