@@ -365,6 +365,7 @@ TEST_CASE_FIXTURE(BankScene, "wrong state: only a promoted standby hands over, a
     // The writer of the former version ends when it has read the switch.
     REQUIRE(run_until([&] { return !a.process.take_end().empty(); }, seconds(15)));
     a.process.die(seconds(3600));
+    run_for(seconds(2));
     elect();
     REQUIRE(shows(health::Kind::kHandOverDoubted) == is_wrong);
     if (is_wrong) {
