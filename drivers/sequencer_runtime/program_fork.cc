@@ -12,6 +12,7 @@
 #include <sys/socket.h>
 #include <sys/syscall.h>
 #include <sys/wait.h>
+#include <tuple>
 
 namespace fulmar::drivers {
 namespace {
@@ -49,7 +50,7 @@ void give_up_shared_memory() {
         const std::uintptr_t to = std::strtoull(end + 1, &end, 16);
         if (end[2] == 'w' && end[4] == 's') {
             // NOLINTNEXTLINE(performance-no-int-to-ptr): the kernel gives addresses as text
-            (void)::mmap(reinterpret_cast<void*>(from), to - from, PROT_NONE,
+            std::ignore = ::mmap(reinterpret_cast<void*>(from), to - from, PROT_NONE,
                 MAP_FIXED | MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0);
         }
     }

@@ -138,6 +138,7 @@ Result<FollowerOptions> ReplicaFlags::apply(ClientOptions& driver) const {
 }
 
 bool ReplicaFlags::keeps_snapshots() const {
+    // NOLINTNEXTLINE(bugprone-unchecked-optional-access): the constructor sets it
     return !rehearsal_->is_replay() && !rehearsal_->is_canary() && takes_snapshots(options_);
 }
 
@@ -147,6 +148,7 @@ std::unique_ptr<sequencer::SnapshotChecker> ReplicaFlags::make_checker(
         return nullptr;
     }
     auto checker = std::make_unique<ProcessChecker>(seconds(check_timeout_s_), program_);
+    // NOLINTNEXTLINE(bugprone-unchecked-optional-access): the constructor sets it
     const bool has_checks = keeps_snapshots() || rehearsal_->is_replay() || rehearsal_->is_canary();
     if (checks_ == SnapshotChecks::kInFork && !wants_checks_ && has_checks) {
         checker->fork_for(group, version, fresh);

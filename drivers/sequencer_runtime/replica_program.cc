@@ -206,6 +206,7 @@ std::optional<int> ReplicaProgram::on_failure() {
     }
     // A start ends a retirement, and many supervisors restart a process after any exit status. So a retired
     // one may stay. It leaves its driver, whose end must not end it either.
+    // NOLINTNEXTLINE(bugprone-unchecked-optional-access): a replica that runs has flags
     const std::optional<int> status = leave(flags_->halt_status(reason == EndReason::kRetired));
     if (!status) {
         print_error_line("this process does nothing until it is stopped or restarted");

@@ -82,6 +82,7 @@ std::vector<std::string> MemberOpening::notes() const {
     notes.insert(notes.end(), log_->notes().begin(), log_->notes().end());
     if (is_snapshot_empty()) {
         notes.push_back(
+            // NOLINTNEXTLINE(bugprone-unchecked-optional-access): an empty snapshot exists
             snapshot_name(snapshot()->position) + " is empty" +
             (passed_over_ ? ", so the whole log is replayed; "
                           : ", and the log before it is gone, so any state from that log is lost; ") +

@@ -46,6 +46,7 @@ SnapshotKeeper::SnapshotKeeper(const Parts& parts, MemberOpening& opening, std::
       fetch_(options_, parts.client, storage_, links_, seed),
       copy_({options_, storage_, node_, state_}, opening.marks()) {
     if (opening.is_snapshot_empty()) {
+        // NOLINTNEXTLINE(bugprone-unchecked-optional-access): an empty snapshot exists
         empty_ = opening.snapshot()->position;
     }
     if (opening.snapshot() && !opening.passed_over()) {

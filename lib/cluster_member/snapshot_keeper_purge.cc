@@ -98,6 +98,7 @@ bool SnapshotKeeper::knows_claims() const {
 
 bool SnapshotKeeper::keeps_whole_log() {
     // Users of Aeron expect that they can give up their newest snapshot, also if it is their first.
+    // NOLINTNEXTLINE(bugprone-unchecked-optional-access): it is tested on this line
     return (empty_ && shelf_.log_begin(counted()) <= *empty_) ||
            (options_.make_external && log_.begin_position() == 0 && shelf_.at_or_before(counted() - 1) < 0);
 }

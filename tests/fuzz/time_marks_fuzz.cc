@@ -108,7 +108,7 @@ FUZZ_TARGET(time_marks)(const std::uint8_t* data, std::size_t size) {
         .time_ns = time_in(bytes.data())};
     check_search(hub, subject);
     if (from < end) {
-        check_listing(hub, subject, from, 0);
+        check_listing(hub, subject, from);
     }
     return 0;
 }

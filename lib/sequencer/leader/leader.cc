@@ -188,6 +188,7 @@ ControlledAction Leader::on_opening(std::span<const std::byte> message) {
     }
     const SourceState* source = applied_.find(name);
     const bool is_closing = source != nullptr && !source->is_gone && !order_->is_open(source->id);
+    // NOLINTNEXTLINE(bugprone-unchecked-optional-access): only a leader takes an opening
     if (order_->is_opening(name) || is_closing || applied_.index() < halted_at_) {
         // The log has an event about this name that must be applied first.
         return ControlledAction::kAbort;
@@ -453,6 +454,7 @@ bool Leader::append_gone(const SourceState& source, GoneReason reason) {
     if (is_appended) {
         order_->on_gone(source.id);
         if (reason == GoneReason::kHalted) {
+            // NOLINTNEXTLINE(bugprone-unchecked-optional-access): only a leader appends
             halted_at_ = order_->index();
             owes_tick_ = true;  // Replicas end at the next event.
         }
