@@ -108,7 +108,8 @@ class Watched:
         members, addresses, leader = self.start_members()
         driver = f'{self.scratch}/sequencer-driver{leader}'
         at = ['--dir', driver, '--members', addresses, '--credentials-file', f'{self.scratch}/login']
-        replicas = [start([PEER, 'count', '--replica', name, '--snapshots', f'{self.scratch}/{name}', *more, *at])
+        replicas = [start([PEER, 'count', '--replica', name, '--no-check-snapshots', '--snapshots', f'{self.scratch}/{name}',
+                           *more, *at])
                     for name, more in (('a', []), ('b', ['--standby']))]
         for replica in replicas:
             replica.await_line('live at index', 30)
