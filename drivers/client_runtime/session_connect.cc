@@ -47,14 +47,17 @@ std::unique_ptr<connecting::EndpointSearch> search_for(Client& client, const std
     return endpoints.empty() ? nullptr : drivers::search_route(client, endpoints);
 }
 
+void print_left(const ClusterError& error) {
+    (void)std::fprintf(stderr, "fulmar: %s\n", error.message.c_str());
+}
+
 }  // namespace
 
 ClusterResult<std::unique_ptr<ClusterClient>> ClusterClient::connect(
     Client& client, ClusterClientOptions options) {
     choose_channel(client, endpoints_to_reach(options), options.egress_channel);
     FULMAR_TRY(cluster, cluster_client::connect(client, std::move(options)));
-    cluster->session_->linger(
-        [](const ClusterError& error) { (void)std::fprintf(stderr, "fulmar: %s\n", error.message.c_str()); });
+    cluster->session_->linger(print_left);
     return cluster;
 }
 
@@ -64,7 +67,9 @@ ClusterResult<std::unique_ptr<AsyncClusterConnect>> ClusterClient::async_connect
     if (search != nullptr) {
         options.egress_channel = drivers::with_new_call_tag(options.egress_channel);
     }
-    return cluster_client::async_connect(client, std::move(options), std::move(search));
+    FULMAR_TRY(connecting, cluster_client::async_connect(client, std::move(options), std::move(search)));
+    connecting->on_left_ = print_left;
+    return connecting;
 }
 
 ArchiveResult<std::unique_ptr<ArchiveClient>> ArchiveClient::connect(

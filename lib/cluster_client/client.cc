@@ -29,7 +29,11 @@ AsyncClusterConnect::~AsyncClusterConnect() {
 
 ClusterResult<std::unique_ptr<ClusterClient>> AsyncClusterConnect::poll() {
     FULMAR_TRY(session, connector_->poll());
-    return session == nullptr ? nullptr : std::make_unique<ClusterClient>(std::move(session));
+    if (session == nullptr) {
+        return std::unique_ptr<ClusterClient>();
+    }
+    session->linger(on_left_);
+    return std::make_unique<ClusterClient>(std::move(session));
 }
 
 std::string_view AsyncClusterConnect::step() const {

@@ -60,11 +60,7 @@ void Member::gather_health() {
     MemberHealth& facts = health_.facts();
     membership_.founding.describe(facts);
     // A member with a container has a layer too, which only guards a stored order.
-    if (external_ != nullptr) {
-        for (PeerHealth& peer : facts.peers) {
-            peer.has_container = hears(peer.id) && comparison_.has_same_services(peer.id);
-        }
-    } else if (layer_) {
+    if (external_ == nullptr && layer_) {
         facts.layer_state = layer_->state_for_peers();
     }
     facts.silent_backups = requests_.backups().silent(health_.time().at(now_), now_);

@@ -60,7 +60,10 @@ class AsyncClusterConnect {
     [[nodiscard]] std::string_view step() const;
 
   private:
+    friend class ClusterClient;
+
     std::unique_ptr<cluster_client::Connector> connector_;
+    void (*on_left_)(const ClusterError&) = nullptr;
 };
 
 /// A session with a cluster. The media driver's client outlives it.
@@ -82,7 +85,8 @@ class ClusterClient {
 
     /// Internal: for Fulmar's own libraries; programs should not use it.
     explicit ClusterClient(std::unique_ptr<cluster_client::Session> session);
-    /// As close(), but open commands are not answered.
+    /// Waits for the open commands while they make progress, and gives up after 5 s without any. It reports
+    /// the rest to on_error, or else to stderr, and calls no other handler.
     ~ClusterClient();
     ClusterClient(const ClusterClient&) = delete;
     ClusterClient& operator=(const ClusterClient&) = delete;

@@ -102,8 +102,7 @@ struct PeerHealth {
     /// That member's clock minus this member's. It is empty if the member is silent or of an older build.
     std::optional<Duration> clock_difference;
     bool answers = false;
-    std::uint8_t signs = 0;      ///< A member that is silent or of an older build has none.
-    bool has_container = false;  ///< It is of this cluster, and runs the same Java service.
+    std::uint8_t signs = 0;  ///< A member that is silent or of an older build has none.
     std::uint8_t layer_state = 0;
     std::int64_t behind = 0;  ///< See MemberHealth::behind. Only a leader knows it.
 

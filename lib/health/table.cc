@@ -151,8 +151,8 @@ constexpr auto kTable = std::to_array<KindRow>({
         "found>, and see \"Found a new cluster\" in CHANGELOG.md|"
         "{?unrouted}start the other members, and check the DPDK port's router and prefix, as the further troubles say|"
         "{?new}if the cluster has run before, <cluster status --members {members}> says whether `replace` "
-        "or `recover` helps, and a member that it does not list needs `add`; at a cluster's first start, a "
-        "leader is elected when all voters are there|"
+        "or `recover` helps, and a member that it does not list needs `add`; at a cluster's first start, "
+        "start all voters, and run <cluster found> again|"
         "{?root}wait for the election; if that lasts, check the network between the members]]"},
     {Kind::kMemberRefused, "member_refused", kCritical, kMember, "fulmar_troubles", "FulmarTroubleLasts",
         "[[member {by} has|there is]] no link with {it}[[{?stops}, and too few members are left to go on]]",

@@ -18,6 +18,7 @@ CLIENT_HEARTBEAT = 11
 GOLDEN = os.path.join(os.path.dirname(__file__), '../golden/topics/archive.tar.xz')
 SECOND_GOLDEN = GOLDEN.replace('archive.tar', 'archive-2.tar')
 TURNS_GOLDEN = GOLDEN.replace('archive.tar', 'turns.tar')
+THIRD_GOLDEN = GOLDEN.replace('archive.tar', 'archive-3.tar')
 
 
 def numbers(first, last, width=0):
@@ -503,6 +504,30 @@ class Topics(ArchiveTest):
             os.remove(marks)
         self.archive('archive', None, '--topic', 't')
         self.assertEqual(self.read().stdout, numbers(1, 8))
+
+    def write_third_sample(self):
+        """Is run by name, as tests/golden/README.md says."""
+        address = ('127.0.0.1', udp_port())
+        table = self.table(f'[topics.t]\nchannel = "aeron:udp?endpoint={address[0]}:{address[1]}|raw=true|term-length=64k"\n')
+        archive = self.archive('archive', None, '--config', table)
+        await_that(lambda: self.summary()['is_recorded'], 'the subscription')
+        with socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as feed:
+            for datagram in b'1', bytes(60_000), b'3':
+                feed.sendto(datagram, address)
+        await_that(lambda: self.summary()['gaps'] == 1 and self.read_past_losses() == '1\n3\n', 'the gap')
+        archive.stop()
+        with tarfile.open(THIRD_GOLDEN, 'x:xz') as sample:
+            sample.add(f'{self.scratch}/archive', 'archive')
+
+    def read_past_losses(self):
+        return run([FULMAR, 'archive', 'replay', '--dir', self.dir, '--topic', 't']).stdout
+
+    def test_the_sample_with_a_raw_gap_opens(self):
+        with tarfile.open(THIRD_GOLDEN) as sample:
+            sample.extractall(self.scratch)
+        self.archive('archive', None)
+        replay = self.verb('replay', '--topic', 't', status=1)
+        self.assertEqual((replay.stdout, self.summary()['gaps']), ('1\n3\n', 1))
 
     def test_a_repair_takes_the_order_from_a_backup(self):
         for folder in self.scratch, f'{self.scratch}/backup':

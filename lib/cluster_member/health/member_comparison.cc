@@ -183,12 +183,6 @@ bool MemberComparison::is_with_quorum(raft::MemberId member) const {
     return !is_apart(member) && (services == Agreement::kShared || state == Agreement::kShared);
 }
 
-bool MemberComparison::has_same_services(raft::MemberId member) const {
-    const auto own = services_.find(options_.id);
-    const auto theirs = services_.find(member);
-    return own != services_.end() && theirs != services_.end() && own->second == theirs->second;
-}
-
 Status MemberComparison::check_alike(raft::MemberId member) const {
     const auto own = services_.find(options_.id);
     const auto theirs = services_.find(member);

@@ -63,8 +63,6 @@ class MemberComparison {
     [[nodiscard]] bool is_apart(raft::MemberId member) const;
     /// Whether a member is known to agree with a quorum, and can be given the leadership.
     [[nodiscard]] bool is_with_quorum(raft::MemberId member) const;
-    /// Whether a member is known to run the services of this one.
-    [[nodiscard]] bool has_same_services(raft::MemberId member) const;
     /// Returns a line of text for each present difference.
     [[nodiscard]] const std::vector<std::string>& differences() const { return differences_; }
     [[nodiscard]] const PeerSettings& settings() const { return settings_; }

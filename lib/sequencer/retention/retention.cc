@@ -143,9 +143,10 @@ void Retention::plan() {
         is_time_known = root.cause == cluster::BranchCause::kCreated && root.time_ns != 0;
         oldest.time_ns = is_time_known ? std::min(root.time_ns, order_.time_ns()) : earliest_known_time();
     }
-    view_ = describe_retention(
-        inputs, {claims, plan_, asks_, oldest, recent.value_or(oldest), retention_.has_value(),
-                    host_.member_addresses(), host_.snapshot_troubles()});
+    // The log's first place has no time.
+    const Place wanted = recent && recent->position > oldest.position ? *recent : oldest;
+    view_ = describe_retention(inputs, {claims, plan_, asks_, oldest, wanted, retention_.has_value(),
+                                           host_.member_addresses(), host_.snapshot_troubles()});
     view_.quick_starts = quick_starts_.review(claims_);
     view_.oldest.time_ns = is_time_known ? oldest.time_ns : 0;
     if (!term_) {

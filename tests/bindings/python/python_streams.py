@@ -153,6 +153,21 @@ class Topics(ArchiveTest):
                 self.assertTrue(changes[-1].has_come)
         self.assertRaisesRegex(fulmar.Error, "no topic 'u'", fulmar.TopicReader, 'u', dir=self.dir)
 
+    def test_an_overrun_without_a_handler_raises_once(self):
+        self.driver('--port', 'udp')
+        address = '127.0.0.1', udp_port()
+        channel = f'aeron:udp?endpoint={address[0]}:{address[1]}|raw=true|term-length=64k'
+        subscription = self.enterContext(fulmar.Subscription(channel, 1, dir=self.dir))
+        feed = self.enterContext(socket.socket(socket.AF_INET, socket.SOCK_DGRAM))
+        for _ in range(70):
+            feed.sendto(bytes(992), address)
+        await_that(lambda: 'raw_overrun' in run([FULMAR, 'top', '--once', '--json', '--dir', self.dir]).stdout, 'the overrun')
+        with self.assertRaisesRegex(fulmar.Error, '6 datagrams'):
+            while subscription.receive(30):
+                pass
+        feed.sendto(b'last', address)
+        self.assertEqual(subscription.receive(30).data, b'last')
+
     def test_no_cursor_of_a_raw_topic_skips_an_overrun(self):
         self.driver('--port', 'udp')
         address, table = ('127.0.0.1', udp_port()), pathlib.Path(self.scratch, 'archive.toml')

@@ -148,6 +148,8 @@ class _Receiving(_Stream):
         text = event.data.decode(errors='replace')
         if event._kind == _GAP and self._on_gap:
             self._on_gap(Gap(_CAUSES.get(event.cause, 'OTHER'), event.source, event.index, event._number, text))
+        elif event._kind == _GAP and _CAUSES.get(event.cause) == 'OVERRUN':
+            raise Error(f'{text}; see "Raw channels report each loss" in CHANGELOG.md')
         elif event._kind in (_GAP, _NOTICE):
             log.warning('%s', text)
         elif event._kind in (_CAME, _WENT) and self._on_publisher:
@@ -193,7 +195,8 @@ class _Receiving(_Stream):
 class Subscription(_Receiving):
     """Reads whole messages from a stream. The other arguments are those of Publication.
 
-    receive() calls the handlers, in order with the messages. Without `on_gap`, a gap is a warning of the logger "fulmar".
+    receive() calls the handlers, in order with the messages. Without `on_gap`, it raises Error once for each overrun of
+    a raw channel, and any other gap is a warning of the logger "fulmar".
     """
 
     def __init__(self, channel: str, stream_id: int, *, on_gap: OnGap = None, on_publisher: OnPublisher = None,

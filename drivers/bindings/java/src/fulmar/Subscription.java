@@ -35,7 +35,7 @@ public sealed class Subscription implements AutoCloseable permits TopicReader {
         this.onMessage = onMessage;
     }
 
-    /** Without this handler, a gap is a warning of the logger {@code fulmar}, but a topic's certain loss is an error. */
+    /** Without this handler, a certain loss is an exception, and a doubt is a warning of the logger {@code fulmar}. */
     public final void onGap(Consumer<Gap> handler) {
         onGap = handler;
     }
@@ -102,6 +102,9 @@ public sealed class Subscription implements AutoCloseable permits TopicReader {
     }
 
     void onUnhandled(Gap gap) {
+        if (gap.cause().equals("OVERRUN")) {
+            throw new FulmarException(gap.text() + "; see \"Raw channels report each loss\" in CHANGELOG.md", "NONE");
+        }
         Traffic.warn(gap.text());
     }
 
