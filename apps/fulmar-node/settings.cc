@@ -108,6 +108,7 @@ struct AppVersion {
 };
 
 struct EmptySnapshots : config::Switch {
+    // NOLINTNEXTLINE(bugprone-derived-method-shadowing-base-method): the table calls this type
     [[nodiscard]] Result<bool> parse(std::string_view text) const {
         if (text == "auto") {
             return fail(ErrorCode::kGeneric,

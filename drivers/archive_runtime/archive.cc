@@ -554,6 +554,7 @@ bool RunningArchive::touch_mark(Instant now) {
         return false;
     }
     next_touch_ = now + port::kHeartbeatInterval;
+    // NOLINTNEXTLINE(bugprone-unchecked-optional-access): a running archive has one
     mark_updater_->beat(clock_.epoch_ms());
     return true;
 }

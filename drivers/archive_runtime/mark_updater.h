@@ -35,6 +35,7 @@ class MarkUpdater {
     /// It does nothing while the last write goes on. The next call makes up for one that fails.
     void beat(std::int64_t epoch_ms) {
         if (!is_writing_.exchange(true, std::memory_order_relaxed)) {  // relaxed: it guards no data
+            // NOLINTNEXTLINE(bugprone-unchecked-optional-access): the constructor sets it
             worker_->run([this, epoch_ms] {
                 (void)!::pwrite(
                     file_.get(), &epoch_ms, sizeof epoch_ms, archive::MarkFile::activity_offset());

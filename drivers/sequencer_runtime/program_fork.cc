@@ -1,5 +1,6 @@
 #include "drivers/sequencer_runtime/program_fork.h"
 
+#include <algorithm>
 #include <cerrno>
 #include <csignal>
 #include <cstdio>

@@ -254,6 +254,7 @@ void RawStreams::show_missed(Instant now, Record& record) {
 
 void RawStreams::watch_outlet(Instant now, Record& record, transport::IpcPublication& publication) {
     using State = transport::IpcPublication::State;
+    // NOLINTNEXTLINE(bugprone-unchecked-optional-access): a publication has one
     const transport::RawOutlet& outlet = *record.stream.outlet;
     const std::int64_t sent = outlet.counters().position.get_acquire();
     const auto give_up = [&](const std::string& why) {

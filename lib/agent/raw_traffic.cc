@@ -100,6 +100,7 @@ void RawTraffic::look_for_losses(RawStream& stream) {
 
 void RawTraffic::note_loss(RawStream& stream, wire::Loss loss, std::int64_t datagrams) {
     if (datagrams > 0 || loss == wire::Loss::kLink) {
+        // NOLINTNEXTLINE(bugprone-unchecked-optional-access): a subscription has one
         stream.image->on_loss(loss, datagrams);
         if (!std::exchange(stream.is_owing, true)) {
             owing_.push_back(&stream);

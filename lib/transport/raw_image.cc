@@ -47,6 +47,7 @@ void RawImage::on_loss(wire::Loss loss, std::int64_t datagrams) {
         : loss == kTooLong ? counters_.too_long
                            : counters_.missed)
         .increment_relaxed(datagrams);
+    // NOLINTNEXTLINE(bugprone-branch-clone): only the simulator has plants
     if (loss == kRing ? FULMAR_PLANTED(kRawOverrunUntold) : FULMAR_PLANTED(kRawMissedUntold)) {
         return;
     }
