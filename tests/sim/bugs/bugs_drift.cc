@@ -1,6 +1,7 @@
 // One of three replicas gets a wrong state that no answer shows at first. The other two must keep theirs.
 #include <algorithm>
 
+#include "tests/sim/aim.h"
 #include "tests/sim/bugs/bugs_world.h"
 
 namespace fulmar::sim {
