@@ -371,6 +371,7 @@ TEST_CASE("topic: its notes keep the first version until a plain publisher has c
     CHECK_FALSE(Notes::parse(text.substr(0, text.size() - 1)));
     notes.topics["t"].runs[0].gaps = 2;
     CHECK(notes.text().starts_with("fulmar-topics 3\n"));
+    // NOLINTNEXTLINE(bugprone-unchecked-optional-access): a failure throws
     CHECK(Notes::parse(notes.text()).value().topics["t"].runs[0].gaps == 2);
 }
 
