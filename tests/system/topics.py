@@ -527,7 +527,7 @@ class Topics(ArchiveTest):
             sample.extractall(self.scratch)
         self.archive('archive', None)
         replay = self.verb('replay', '--topic', 't', status=1)
-        self.assertEqual((replay.stdout, self.summary()['gaps']), ('1\n3\n', 1))
+        self.assertEqual((replay.stdout, self.summary()['gaps']), ('1\n3\n', 2), 'the stored gap, and the outage')
 
     def test_a_repair_takes_the_order_from_a_backup(self):
         for folder in self.scratch, f'{self.scratch}/backup':
