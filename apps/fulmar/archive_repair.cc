@@ -178,43 +178,49 @@ bool rebuild_segment(ArchiveStorage& storage, ArchiveStorage& other, const Repai
     return false;
 }
 
-/// Replaces a lost file of checksums. Only that of a backup of this archive has a topic's order. Otherwise
-/// the file begins empty if `is_needed`, and a repair makes the checksums where the copy has the same bytes.
-Status add_sidecar(ArchiveStorage& storage, const RepairOptions& options, const Copy& copy, const Copy& good,
-    std::int64_t base, bool is_needed) {
-    const std::string name = archive::sidecar_name(copy.recording.id, base);
-    if (std::error_code unknown; std::filesystem::exists(options.dir + "/" + name, unknown) || unknown) {
-        return Done{};
-    }
-    std::vector<std::byte> slots(archive::sidecar_length(copy.shape.segment_length));
-    archive::write_sidecar_header(slots.data(), base, copy.shape.segment_length);
-    const bool is_backup = good.recording.id == copy.recording.id &&
-                           good.recording.start_timestamp == copy.recording.start_timestamp &&
-                           good.shape.segment_length == copy.shape.segment_length;
-    const auto kept = drivers::read_whole_file(
-        options.copy_dir + "/" + name, {.limit = static_cast<std::size_t>(copy.shape.segment_length) * 2});
-    if (is_backup && kept && kept->size() >= archive::kSidecarSlotLength) {
-        slots.assign_range(std::as_bytes(std::span(*kept)));
-    } else {
-        drivers::print_error_line(
-            name + " gets new checksums, so a topic's readers merge that segment by time");
-        if (!is_needed) {
-            return Done{};
-        }
-    }
+Status write_sidecar(ArchiveStorage& storage, const std::string& name, std::span<const std::byte> slots) {
     backup::NewFile file(storage.hub(), name + ".new", slots.size(), backup::NewFile::IfExists::kReplace);
     file.complete(name, slots);
     storage.run(file);
     return file.error() ? Status(Unexpected{*file.error()}) : Done{};
 }
 
+/// Takes a segment's file of checksums if the copy is a backup of this archive, since only that file has a
+/// topic's order. Returns whether it has.
+Result<bool> restore_sidecar(ArchiveStorage& storage, const RepairOptions& options, const Copy& copy,
+    const Copy& good, std::int64_t base) {
+    const std::string name = archive::sidecar_name(copy.recording.id, base);
+    const bool is_backup = !options.trusts_data && good.recording.id == copy.recording.id &&
+                           good.recording.start_timestamp == copy.recording.start_timestamp &&
+                           good.shape.segment_length == copy.shape.segment_length;
+    const auto kept = drivers::read_whole_file(
+        options.copy_dir + "/" + name, {.limit = static_cast<std::size_t>(copy.shape.segment_length) * 2});
+    if (!is_backup || !kept || kept->size() < archive::kSidecarSlotLength) {
+        return false;
+    }
+    FULMAR_TRY_VOID(write_sidecar(storage, name, std::as_bytes(std::span(*kept))));
+    return true;
+}
+
+bool lacks_sidecar(const RepairOptions& options, const Copy& copy, std::int64_t base) {
+    std::error_code unknown;
+    return !std::filesystem::exists(
+               options.dir + "/" + archive::sidecar_name(copy.recording.id, base), unknown) &&
+           !unknown;
+}
+
 Status repair_segment(ArchiveStorage& storage, ArchiveStorage& other, const RepairOptions& options,
-    const Copy& copy, const Copy& good_copy, archive::GoodBytes& good, std::int64_t base, Outcome& outcome) {
+    const Copy& copy, archive::GoodBytes& good, std::int64_t base, Outcome& outcome) {
     const auto subject = subject_of(copy, options, base, end_of(storage, copy, base));
     if (subject.from >= subject.until) {
         return Done{};
     }
-    FULMAR_TRY_VOID(add_sidecar(storage, options, copy, good_copy, base, true));
+    // A repair makes the checksums again, where the other copy has the same bytes.
+    if (lacks_sidecar(options, copy, base)) {
+        std::vector<std::byte> slots(archive::sidecar_length(copy.shape.segment_length));
+        archive::write_sidecar_header(slots.data(), base, copy.shape.segment_length);
+        FULMAR_TRY_VOID(write_sidecar(storage, archive::sidecar_name(copy.recording.id, base), slots));
+    }
     SegmentRepair repair(storage.hub(), subject, good);
     storage.run(repair, &other);
     if (repair.error()) {
@@ -242,17 +248,34 @@ Result<Outcome> repair(const RepairOptions& options) {
     const auto missing = missing_segments(directory, copy);
     const auto& present = directory.segments(options.id);
     ProgressLine progress("repairing segment", missing.size() + present.size());
+    const auto mend = [&](std::int64_t base, bool is_missing) -> Status {
+        const Outcome before = outcome;
+        if (!is_missing || rebuild_segment(storage, other, options, copy, good, bytes, base, outcome)) {
+            FULMAR_TRY_VOID(repair_segment(storage, other, options, copy, bytes, base, outcome));
+        }
+        if (outcome.checksums == before.checksums) {
+            return Done{};
+        }
+        const std::int64_t from = std::max(base, copy.recording.start_position);
+        const bool is_same = outcome.remaining.size() == before.remaining.size() &&
+                             why_not_sound(other, good, options, from, end_of(storage, copy, base)).empty();
+        FULMAR_TRY(
+            has_order, is_same ? restore_sidecar(storage, options, copy, good, base) : Result<bool>(false));
+        if (!has_order) {
+            drivers::print_error_line(
+                archive::sidecar_name(copy.recording.id, base) +
+                " has new checksums, so a topic's readers merge those messages by time");
+        }
+        return Done{};
+    };
     for (const std::int64_t base : missing) {
         progress.next();
-        FULMAR_TRY_VOID(add_sidecar(storage, options, copy, good, base, false));
-        if (rebuild_segment(storage, other, options, copy, good, bytes, base, outcome)) {
-            FULMAR_TRY_VOID(repair_segment(storage, other, options, copy, good, bytes, base, outcome));
-        }
+        FULMAR_TRY_VOID(mend(base, true));
     }
     for (const SegmentFile& file : present) {
         progress.next();
         if (file.base + copy.shape.segment_length > copy.recording.start_position) {
-            FULMAR_TRY_VOID(repair_segment(storage, other, options, copy, good, bytes, file.base, outcome));
+            FULMAR_TRY_VOID(mend(file.base, false));
         }
     }
     for (Damage& damage : outcome.remaining) {
@@ -294,7 +317,7 @@ Run add_archive_repair(CLI::App& archive) {
     verb->add_option("ID", options->id, "recording")->required()->check(drivers::non_negative());
     auto* copy = verb->add_option("--copy", options->copy_dir, "another archive's directory that has a copy");
     verb->add_flag("--new-checksums", options->trusts_data,
-            "without a copy: trust the data whose checksums are lost, and write new ones")
+            "without a copy: trust the data whose checksums are lost, and write new ones, which lack a topic's order")
         ->excludes(copy);
     verb->add_option("--copy-id", options->copy_id, "the recording's id in that archive [the same]")
         ->needs(copy)

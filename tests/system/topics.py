@@ -534,9 +534,11 @@ class Topics(ArchiveTest):
             with tarfile.open(TURNS_GOLDEN) as sample:
                 sample.extractall(folder)
         os.remove(f'{self.scratch}/archive/0-0.crc')
-        repaired = run([FULMAR, 'archive', 'repair', '0', '--archive-dir', f'{self.scratch}/archive',
-                        '--copy', f'{self.scratch}/backup/archive'])
-        self.assertEqual((repaired.returncode, repaired.stderr), (0, ''))
+        os.truncate(f'{self.scratch}/archive/1-0.crc', 0)
+        for recording in '01':
+            repaired = run([FULMAR, 'archive', 'repair', recording, '--archive-dir', f'{self.scratch}/archive',
+                            '--copy', f'{self.scratch}/backup/archive'])
+            self.assertEqual((repaired.returncode, repaired.stderr), (0, ''))
         self.archive('archive', None, '--topic', 't')
         self.assertEqual(self.read().stdout, numbers(1, 8))
 

@@ -267,6 +267,8 @@ void StateComparison::on_kept(const KeptSnapshot& snapshot, const OrderState& or
     // The entry has no running hash, so only the snapshot's writer knows that it still has that state.
     const bool is_equal =
         state->is_running ? is_own && guard_.cause() <= taken_at : state->hash == snapshot.state_hash;
+    // The snapshot's writer must hear of a first agreement. Until then others may start from its snapshots.
+    const bool is_first_agreement = agreement_.equal_at() == 0 && guard_.cause() != 0;
     // A replica that has handled nothing yet may just have loaded that snapshot.
     if (is_equal && !is_own && guard_.cause() != 0) {
         agreement_.on_equal_state(order.index());
@@ -277,7 +279,8 @@ void StateComparison::on_kept(const KeptSnapshot& snapshot, const OrderState& or
     at_join_ = is_own ? AtJoin::kRecords : is_uncompared ? AtJoin::kReports : AtJoin::kNothing;
     // The first hash in the log counts. So the snapshot's writer, whose state would spread, leaves the report
     // to the others. Among three or more, equal replicas report too, or the one that differs would be first.
-    const bool reports = (writers == 1 || !is_own) && (writers > 2 || !is_equal);
+    const bool reports =
+        (writers == 1 || !is_own) && (writers > 2 || !is_equal || (is_first_agreement && !is_own));
     if (timed_.periods_live && !agreement_.is_overruled() && reports) {
         to_report_ = *state;
     }

@@ -86,6 +86,18 @@ class DamagedStates(BookTest):
         self.begin('a')
         self.await_trouble('snapshots_disputed', 10)  # A comparison by time would come later.
 
+    def test_a_replica_that_returns_passes_over_the_drifted_snapshot_of_the_only_taker(self):
+        sound, = self.serve()
+        self.live('x', bug='drifts')
+        self.desk.ask(0)
+        self.do('snapshot', 'book', 'x')
+        self.desk.ask(0)
+        sound.finish()
+        self.desk.ask('odd')
+        self.do('snapshot', 'book', 'x')
+        self.begin('a')
+        self.await_trouble('snapshots_disputed', 10)
+
     def test_a_replay_tries_the_migration(self):
         def replay(bug, *flags):
             told = json.loads(run(['env', 'VERSION=2', f'BUG={bug}', BOOK, '--replay', self.leader.dir, '--tool', FULMAR, *flags],

@@ -150,7 +150,7 @@ std::string HostedReplica::describe_wait() const {
     if (start_ && heartbeats_ && !why.empty()) {
         return "'" + replica_.group() + "' is registered, but has no state yet: " + why;
     }
-    return shared_.describe_missing("answer") + (why.empty() ? "" : "; " + why);
+    return (why.empty() ? "" : why + "; so far, ") + shared_.describe_missing("answer");
 }
 
 // ---- reading and writing
