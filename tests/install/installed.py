@@ -120,7 +120,7 @@ class Installed(SystemTest):
     def test_cmake_takes_earlier_versions_and_no_later_one(self):
         found = {'0.1': 1, '0.1.0 EXACT': 1, '0.1 EXACT': 1, '0.1...<0.2': 1, '0.2': 1, '0.2.0': 1, '0.2.0 EXACT': 1,
                  '0.2...<0.3': 1, '0.3.0 EXACT': 1, '0.4.0 EXACT': 1, '0.5.0 EXACT': 1, '0.6.0 EXACT': 1,
-                  '0.1.1 EXACT': 0, '99': 0}
+                 '0.1.1 EXACT': 0, '99': 0}
         with open(os.path.join(self.scratch, 'CMakeLists.txt'), 'w', encoding='ascii') as file:
             file.write('cmake_minimum_required(VERSION 3.25)\nproject(user CXX)\n')
             file.writelines(f'find_package(fulmar {line} CONFIG QUIET)\nmessage(STATUS "{line}: ${{fulmar_FOUND}}")\n'
