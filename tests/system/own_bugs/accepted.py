@@ -57,7 +57,7 @@ class Accepted(BookTest):
         self.assertNotIn('diverged', self.troubles())
 
     def test_the_snapshot_from_before_stays(self):
-        self.members(sequencer={'retention': '1s'})
+        self.members(sequencer={'retention': '1s', 'on-divergence': 'continue'})
         replica = self.live('a', bug='drifts')
         desk = self.gateway()
         desk.ask(5)

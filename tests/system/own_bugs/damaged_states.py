@@ -78,6 +78,7 @@ class DamagedStates(BookTest):
         self.live('x', bug='drifts')
         self.do('snapshot', 'book')
         await_that(self.kept, 'a snapshot')
+        self.desk.ask(0)  # The replicas have compared that snapshot now.
         sound.finish()
         odd = self.desk.post('odd')
         self.desk.answer(odd)
