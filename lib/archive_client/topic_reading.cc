@@ -92,6 +92,12 @@ void TopicReading::on_answer() {
     if (const auto wanted = tracks_.find(std::exchange(slices_wanted_, {.run = -1}).run);
         wanted != tracks_.end()) {
         wanted->second.slices.assign(topic.slices);
+        // A replay may still bring messages whose turns retention has deleted. They have no place in the
+        // order.
+        if (const RunFacts* run = facts_of(wanted->first);
+            run != nullptr && wanted->second.read_to < run->start) {
+            replays_.stop(wanted->second);
+        }
     }
     if (std::exchange(topic_id_, topic.id) == 0) {
         witness_ = topic.witness;

@@ -102,7 +102,7 @@ class TopicWorld {
         host.server.topics = {topic_};
         host.faults.slow = draws_.chance(0.5) ? 0.05 : 0;
         host.faults.delay = milliseconds(draws_.between(1, 8));
-        host.disk_space = 48 << 20;
+        host.disk_space = 96 << 20;  // for three writers without retention
         host_ = std::make_unique<ArchiveHost>(*nodes_[1], std::move(host), draws_.next(), verdict_);
         scheduler_.add(*host_, {microseconds(5), microseconds(500)});
         host_->start();
