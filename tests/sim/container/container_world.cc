@@ -316,9 +316,8 @@ class Run {
         // It reads 6 MB/s.
         caller().pause = milliseconds(5);
         machine.habits.burst += 6'000;
-        for (int half = 0; half < 2; ++half) {
-            await("a long download",
-                [&, until = caller().of_burst + 3'000] { return caller().of_burst >= until; });
+        for (const int left : {3'000, 0}) {
+            await("a long download", [&] { return caller().of_burst >= machine.habits.burst - left; });
         }
         if (leader() != &machine) {
             verdict_.fail("a leader that waits for a client has lost the lead");

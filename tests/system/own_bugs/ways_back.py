@@ -138,13 +138,18 @@ class WaysBack(BookTest):
         self.do('snapshot', 'book')
 
     def test_inherited_outputs_do_not_count_even_for_a_new_leader(self):
-        writer = self.serve()
+        writer = self.serve(bug='slow')
         standby = self.live('standby', '--standby')
-        os.kill(writer.pid, signal.SIGSTOP)
-        self.desk.index(self.desk.post(1))
+        new = self.waiting('new', version=2)
+        # The writer is still far from its last answer when the hand-over begins.
+        for amount in [0] * 100 + [1]:
+            last = self.desk.post(amount)
+            self.desk.index(last)
+        switch = self.start([FULMAR, 'sequencer', 'switch', 'book', '--to', 2, '--timeout', 60, '--dir', self.leader.driver_dir])
+        await_that(lambda: 'begins to hand over' in run([FULMAR, 'cluster', 'log', self.leader.dir]).stdout, 'the hand-over', 30)
         writer.kill()
-        new = self.hand_over(standby)
-        self.assertEqual(self.desk.answer(2), 'position 6')
+        self.assertEqual((switch.wait(), standby.wait()), (0, RESTART), switch.output())
+        self.assertEqual(self.desk.answer(last), 'position 6')
         new.stop()
         back = self.waiting('back')
         self.await_advice(1)
