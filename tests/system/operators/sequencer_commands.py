@@ -134,7 +134,7 @@ class SequencerCommands(SequencerTest):
         await_that(lambda: holders() == ['not_yet_written'], 'an application that has not written', 30, first)
         self.assertIn('(has not written yet, version 1)', self.status())
         self.ask()
-        beside = self.build('2,2', '--replica', 'b')
+        beside = self.build('2,2', '--replica', 'b', '--no-await-switch')
         await_that(lambda: holders() == ['inactive_version', 'required'], 'a second version', 30, beside)
         self.assertNotIn('optional', self.status())
         self.build('1,1', '--replica', 'c', '--optional').await_line('live at index', 30)

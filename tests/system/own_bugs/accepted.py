@@ -74,7 +74,7 @@ class Accepted(BookTest):
         notes = run([FULMAR, 'cluster', 'log', self.leader.dir]).stdout.splitlines()
         for index in [line.split()[-3] for line in notes if line.endswith('is kept')][1:]:
             self.tool('snapshot', 'book', '--drop', index)  # Thinning has dropped some.
-        self.assertIn('the snapshot at index', self.live('a').output())
+        self.live('a').await_line('the snapshot at index')
         self.assertEqual(desk.ask('state'), 'position 17 timers 0 drift 0')
 
     def test_below_level_4_it_says_what_it_cannot_do(self):
