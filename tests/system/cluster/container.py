@@ -162,7 +162,8 @@ class State(ContainerTest):
         self.assertEqual(new.status()['log_begin'], 0)
         cluster.kill_pairs(new)
         cluster.start_pairs(new, **COUNTING)
-        await_that(lambda: new.status()['log_begin'] > 0, 'the install that the error advises', 60)
+        status = [FULMAR, 'cluster', 'status', '--json', '--dir', new.driver_dir]  # A member that begins anew may not answer.
+        await_that(lambda: re.search('"log_begin":[1-9]', run(status).stdout), 'the install that the error advises', 60)
 
     def test_a_service_without_state_may_say_so(self):
         cluster, member = self.writing_nothing(**{'snapshot-interval': '128k'}, **COUNTING)

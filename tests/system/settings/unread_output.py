@@ -38,7 +38,7 @@ class UnreadOutput(LoneMemberTest):
         for make_pipe in (self.full_pipe, self.closed_pipe):
             with self.subTest(make_pipe.__name__):
                 directory = f'{self.scratch}/{make_pipe.__name__}'
-                member = self.start_into(make_pipe(), self.member_command(id=None, driver_dir=directory))
+                member = self.start_into(make_pipe(), self.member_command(id=None, driver_dir=directory, may_found=True))
                 await_that(lambda: 'leader is member 0' in run([FULMAR, 'cluster', 'status', '--dir', directory]).stdout,
                            'a leader', 60)
                 self.assert_works_and_ends(member, directory)
