@@ -243,9 +243,9 @@ constexpr auto kTable = std::to_array<KindRow>({
     {Kind::kDiskLow, "disk_low", kCritical, kMember, "fulmar_cluster_disk_low", "FulmarClusterDiskLow",
         "{its} disk is nearly full[[ ({free} free)]], and "
         "[[{?holds}no snapshot succeeds, so requests wait|a full disk ends a member]]",
-        "[[{?holds}give the disks more space, or remove the cause of the failed snapshots and run <cluster snapshot> twice|"
+        "[[{?holds}remove the cause of the failed snapshots, but ]]"
         "first make room for two snapshots and a segment on every member's disk; then run <cluster "
-        "snapshot>, and again when the status shows the new snapshot, so that old log is removed]]"},
+        "snapshot>, and again when the status shows the new snapshot, so that old log is removed"},
     {Kind::kDiskSlow, "disk_slow", kNotice, kMember, "fulmar_cluster_slow_vote_seconds", "",
         "{its} disk is slow[[ ({time} to store a vote)]], so elections and commits take longer",
         "[[{?stops}wait for the election, and ]]check whether the disk is throttled or shared, or use a quicker one"},
