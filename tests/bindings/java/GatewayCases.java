@@ -277,7 +277,6 @@ public final class GatewayCases {
         Gateway waiting = open();
         Cases.Aside<Integer> polling = new Cases.Aside<>(() -> waiting.poll(IGNORE, LONG)).awaitIn("clientWait");
         Cases.Aside<Message> calling = new Cases.Aside<>(() -> waiting.call("!silent", LONG)).awaitIn("awaitEnd");
-        waiting.call("the silent one is in the order now", LONG);
         waiting.close();
         waiting.close();
         Cases.equal(polling.result(), 0);

@@ -23,8 +23,8 @@ final class Connection {
     private int wakers;
 
     Connection(List<String> clientOptions, List<String> gatewayOptions) throws InterruptedException {
-        // Traffic.linger() does the waiting.
-        byte[] options = Native.words(Stream.concat(gatewayOptions.stream(), Stream.of("linger=0s")).toList());
+        // Traffic.linger() does the waiting. This second only lets other threads' calls reach the order.
+        byte[] options = Native.words(Stream.concat(gatewayOptions.stream(), Stream.of("linger=1s")).toList());
         client = Native.clientOpen(Native.words(clientOptions));
         try {
             gateway = new Opening().open(options);
