@@ -194,7 +194,7 @@ endforeach
 foreach profile, seeds : {'transport': ['123', '446', '7700461', '1976823211', '2559304852'], 'archive': ['1976817674'],
     'topics': ['213'],
     'sequencer': ['953', '173'], 'sequencer-sealed': ['118'], 'together': ['11', '104', '261', '340', '490'],
-    'bugs': ['29', '77', '220', '482']}
+    'bugs': ['29', '77', '115', '220', '482']}
     foreach seed : seeds
         test('sim @0@ seed @1@'.format(profile, seed), simulate, args: ['--profile', profile, '--seed', seed], suite: 'sim')
     endforeach

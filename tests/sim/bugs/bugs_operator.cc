@@ -46,6 +46,10 @@ void ObedientOperator::look(ClusterHost& leading) {
             return;
         }
     }
+    // A cancelled hand-over gives its remedy to the command, since the status has no trouble then.
+    if (std::exchange(is_told_to_correct_, false) && means_.correct_build()) {
+        return leave_for(kAfterDeployment);
+    }
     if (!planned_.empty()) {
         paste(planned_, leading);
     }
@@ -118,6 +122,7 @@ bool ObedientOperator::paste(const std::string& command, ClusterHost& leading) {
                 "the operator hears: " + std::string(outcome.refusal.empty() ? "done" : outcome.refusal));
             counts_.add(BugCount::kContinued, verb == "continue" && outcome.refusal.empty() ? 1 : 0);
             refused_[command] = outcome.refusal.empty() ? Instant{} : time_.now + kAfterRefusal;
+            is_told_to_correct_ = command == planned_ && outcome.refusal.contains("start a corrected build");
             commanded_ = nullptr;
             idle_until_ = std::max(idle_until_, time_.now + kAfterCommand);
         });

@@ -46,6 +46,7 @@ class ObedientOperator {
     const Means means_;
     std::map<std::string, Instant> seen_;     // the lines of the last status, and since when each stands
     std::map<std::string, Instant> refused_;  // commands, and when each is worth another try
+    bool is_told_to_correct_ = false;
     std::string planned_;
     Instant idle_until_;
     Instant answer_due_;
