@@ -296,6 +296,10 @@ void HostedReplica::poll_heartbeat(Instant now, const Progress& progress) {
     if (!heartbeats_ || shared_.error || (shared_.ahead_of && !replica_.may_write())) {
         return;
     }
+    // The leader would keep refusing one that names the history before a cut, and a position beyond it.
+    if (std::exchange(read_history_, progress.read.history) != progress.read.history) {
+        restart_heartbeats();
+    }
     if (owes_final_report()) {
         return send_final_report(now, progress);
     }
@@ -305,10 +309,6 @@ void HostedReplica::poll_heartbeat(Instant now, const Progress& progress) {
     // A replica of a history that is lost must not register in the new one.
     if (progress.is_held) {
         return heartbeats_->pause();
-    }
-    // The leader would keep refusing one that names the history before a cut, and a position beyond it.
-    if (std::exchange(read_history_, progress.read.history) != progress.read.history) {
-        restart_heartbeats();
     }
     if (std::exchange(was_live_, progress.is_live) != progress.is_live) {
         heartbeats_->hurry();
