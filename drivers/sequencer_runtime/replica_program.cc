@@ -93,7 +93,8 @@ std::optional<int> ReplicaProgram::begin(Application& application, SnapshotCheck
     }
     const std::string party = "replica " + options_.group + "/" + follower_options_.replica;
     PollingWishes wishes = flags_->wishes();
-    wishes.rests = may_await_switch_ = sequencer::awaits_switch(follower_options_);
+    wishes.rests = follower_options_.awaits_switch;  // Otherwise it warns of a shared core first.
+    may_await_switch_ = sequencer::awaits_switch(follower_options_);
     if (const Status placed = client_.place(std::move(wishes), party, driver.on_error); !placed) {
         return print_failure(placed.error());
     }
