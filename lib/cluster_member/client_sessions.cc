@@ -267,7 +267,9 @@ void ClientSessions::close(SessionId id, CloseReason why) {
     if (!closed_.empty() && closed_.back().opening.id == id) {
         closed_.back().detail = detail;
         closed_.back().is_owed = false;
-        closed_.back().quiet_until = tells ? next_check_ + options_.session_timeout / 10 : Instant{};
+        // A second event must not overtake a service's last answers.
+        const Duration quiet = options_.session_timeout / (why == CloseReason::kServiceAction ? 1 : 10);
+        closed_.back().quiet_until = tells ? next_check_ + quiet : Instant{};
     }
     if (tells) {
         dismiss(id, std::move(found->second.egress), detail);
@@ -287,7 +289,7 @@ void ClientSessions::dismiss(SessionId id, std::unique_ptr<Egress> egress, std::
     });
     const Instant deadline = next_check_ + options_.session_timeout;
     const Instant connects_until = egress->is_connected() ? Instant{} : deadline;
-    leaving_.push_front({std::move(egress), deadline, connects_until});
+    leaving_.push_front({std::move(egress), deadline, connects_until, id});
 }
 
 void ClientSessions::note_closed(
@@ -314,9 +316,14 @@ void ClientSessions::tell_closed(std::int64_t time_ns) {
     }
 }
 
+ClientSessions::Closed* ClientSessions::find_closed(SessionId id) {
+    const auto found = std::ranges::find(closed_, id, [](const Closed& each) { return each.opening.id; });
+    return found != closed_.end() ? &*found : nullptr;
+}
+
 void ClientSessions::on_unknown(SessionId id, const LinkPeer* peer, Instant now) {
-    const auto closed = std::ranges::find(closed_, id, [](const Closed& each) { return each.opening.id; });
-    if (closed != closed_.end() && now >= closed->quiet_until &&
+    Closed* const closed = find_closed(id);
+    if (closed != nullptr && now >= closed->quiet_until &&
         (peer == nullptr ||
             is_owner(options_, session_way(options_, closed->opening.response_channel).owner, *peer))) {
         tell_end(*closed, now);
@@ -439,6 +446,9 @@ void ClientSessions::serve_leaving(Instant now) {
     for (Leaving& each : leaving_) {
         if (each.egress->poll() > 0) {
             each.deadline = now + options_.session_timeout;
+            if (Closed* const closed = find_closed(each.id)) {
+                closed->quiet_until = each.deadline;
+            }
         } else if (now > each.deadline) {
             if (stalled_bytes + each.egress->waiting_bytes() > kStalledBytesMax) {
                 each.egress->keep_only_last();

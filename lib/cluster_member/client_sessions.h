@@ -189,6 +189,7 @@ class ClientSessions {
         std::unique_ptr<Egress> egress;
         Instant deadline;          ///< Without progress, the stream counts as stalled after this.
         Instant connects_until{};  ///< A new leader's stream has so long to connect.
+        SessionId id = 0;
     };
     struct Closed {
         SessionTable::Opening opening;
@@ -212,6 +213,7 @@ class ClientSessions {
     }
     void tell_open(SessionId id, Session& session);
     void tell_leader(SessionId id, Session& session);
+    [[nodiscard]] Closed* find_closed(SessionId id);
     void tell_end(Closed& closed, Instant now);
     void dismiss(SessionId id, std::unique_ptr<Egress> egress, std::string_view detail);
     /// Returns whether nothing is left to do for it.

@@ -192,7 +192,7 @@ foreach row : pinned_seeds
 endforeach
 # These seeds once failed, and may not reach their scenes now. They must still pass.
 foreach profile, seeds : {'transport': ['123', '446', '7700461', '1976823211', '2559304852'], 'archive': ['1976817674'],
-    'topics': ['213'],
+    'topics': ['213'], 'container': ['222'],
     'sequencer': ['953', '173'], 'sequencer-sealed': ['118'], 'together': ['11', '70', '104', '226', '261', '340', '490'],
     'bugs': ['29', '77', '115', '220', '482']}
     foreach seed : seeds
