@@ -56,6 +56,12 @@ void BugsWorld::restore_to_fault() {
     with_members(1, [&] { restore([] {}, index); });
     counts_.add(BugCount::kRestoredToFault);
     seeker_->die(kForEver);
+    // The next leader can learn of the fault only from replicas that have parked.
+    run_for(seconds(4));
+    await("a member leads", [this] { return leader() != nullptr; });
+    if (ClusterHost* const first = leader()) {
+        kill(*first, {}, false);
+    }
     obedient_.leave_for({});
     await_answers();
 }
