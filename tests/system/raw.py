@@ -195,7 +195,8 @@ class Sockets(SystemTest):
         await_that(lambda: self.send(GROUP, '[b"back"]') or 'back' in reader.stdout, 'a datagram', 30, reader)
 
     def test_an_aeron_stream_survives_a_flood(self):
-        self.open()
+        # The stopped reader must stay, since its count of overruns goes with it.
+        self.open('--client-liveness-timeout', '200s', '--publication-unblock-timeout', '201s')
         theirs = self.driver(directory=f'{self.dir}-venue', netns=self.venue)
         self.sub(raw(OURS, '|term-length=64k')).child.send_signal(signal.SIGSTOP)
         common = ['--channel', f'aeron:udp?endpoint={OURS}:40123', '--messages', 5000, '--json']
