@@ -186,7 +186,9 @@ void add_sessions(SettingTable& table, ArchiveOptions& o) {
     table
         .add({"credentials-file"}, o.credentials_file, drivers::ProtectingPath{"no client needs a login"},
             "Who may connect: lines of PRINCIPAL SECRET [RESPONSE TO A CHALLENGE]")
-        .defaults_to("everybody");
+        .defaults_to("everybody, on loopback");
+    table.add({"allow-anonymous"}, s.allows_anonymous, Switch{},
+        "Without a credentials-file or encrypted links: take requests on an address that other machines reach, and let clients on UDP delete recordings");
     table.add({"connect-timeout", "aeron.archive.connect.timeout"}, s.connect_timeout, kTimeout,
         "How long sessions and replays wait for their clients to connect");
     table.add({"message-timeout", "aeron.archive.message.timeout"}, s.message_timeout, kTimeout,

@@ -135,6 +135,8 @@ constexpr std::array kAuthenticatorWords{Word<bool>{"file", false}, Word<bool>{"
 constexpr std::array kDivergenceWords{
     Word<OnDivergence>{"continue", OnDivergence::kContinue}, Word<OnDivergence>{"hold", OnDivergence::kHold}};
 
+constexpr std::array kRemoved{config::RemovedSetting{"open-replays", "Replays need a login"}};
+
 /// `host:port`: that port for clients, the next ones for consensus, log and catch-up.
 Result<MemberAddress> member_address(raft::MemberId id, std::string_view value) {
     if (value.find(',') != std::string_view::npos) {
@@ -267,13 +269,15 @@ void add_identity(SettingTable& table, NodeOptions& o) {
         .add({"credentials-file"}, o.credentials_file, drivers::ProtectingPath{"no client needs a login"},
             "Clients that may connect, one per line. On a sequencer, a name belongs to the first client "
             "that writes under it")
-        .defaults_to("everybody may");
+        .defaults_to("everybody may, on loopback");
+    table.add({"allow-anonymous"}, o.allows_anonymous, config::Switch{},
+        "Start on an address that other machines reach, although this member has neither a secure-dir nor both logins and a key. Logins that it has still hold");
     table.add({"authenticator"}, o.container.relays_logins, Words<bool>{kAuthenticatorWords},
         "Who decides which clients get a session: the credentials-file (file), or for the service aeron a Java Authenticator (ipc). Must be the same on all members");
     table
         .add_list({"admins"}, m.admins,
             "Clients of the credentials-file that may ask for snapshots, as AeronCluster's snapshot "
-            "request does, and control a sequencer's gateways and applications")
+            "request does, retire backups, and control a sequencer's gateways and applications")
         .defaults_to("none");
     table.add({"remote-commands"}, m.remote_commands, config::Switch{},
         "Let the admins run the `fulmar cluster` commands that change the cluster from other machines");
@@ -326,18 +330,6 @@ void add_history(SettingTable& table, NodeOptions& o) {
     table.add({"level"}, m.first_level, Words<Level>{kLevelWords},
         "The level at which a new cluster starts; 1 lets its members go back to an older version. "
         "`fulmar cluster upgrade` raises the level of an existing cluster");
-    table
-        .add_custom(
-            {"open-replays"},
-            [&m](std::string_view text) -> Status {
-                FULMAR_TRY(is_open, config::Switch{}.parse(text));
-                m.open_replays = is_open;
-                return Done{};
-            },
-            [&m] { return m.open_replays ? config::Switch{}.show(*m.open_replays) : std::string(); },
-            "Whether readers may replay a sequencer's log without a login although there is a "
-            "credentials-file; programs of older versions need that")
-        .defaults_to("false in a cluster that was created at level 2 or higher, else true");
     table.add({"serve-backups"}, m.serves_backups, config::Switch{},
         "Let `fulmar backup run` read the log and the snapshots of a plain cluster; a sequencer always does");
     table
@@ -459,7 +451,8 @@ config::SettingScope setting_scope() {
     return {.env_prefix = "FULMAR_NODE_",
         .property_prefix = "aeron.cluster.",
         .environment_is_weakest = true,
-        .environment_is_strict = false};
+        .environment_is_strict = false,
+        .removed = kRemoved};
 }
 
 }  // namespace fulmar::noded

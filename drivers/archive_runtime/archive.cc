@@ -18,6 +18,7 @@
 #include "archive_server/server.h"
 #include "base/statistic.h"
 #include "client/link_state.h"
+#include "config/channel_uri.h"
 #include "drivers/archive_runtime/archive_sleep.h"
 #include "drivers/archive_runtime/directory_lock.h"
 #include "drivers/archive_runtime/directory_watch.h"
@@ -106,6 +107,7 @@ class RunningArchive final : public Archive {
 
   private:
     Status read_credentials();
+    [[nodiscard]] Status check_closed(layout::LinkMode mode) const;
     Status take_over(const ArchiveOptions& fresh);
     Status open_directory();
     Status open_mark();
@@ -186,6 +188,7 @@ Status RunningArchive::start() {
     if (client_ == nullptr) {
         FULMAR_TRY_VOID(open_driver());
     }
+    FULMAR_TRY_VOID(check_closed(client::link_mode(client_->counters())));
     FULMAR_TRY_VOID(open_mark());
     open_errors();
     FULMAR_TRY(alarm, add_reload_alarm(*client_, "archive-" + std::to_string(::getpid())));
@@ -202,7 +205,34 @@ Status RunningArchive::check_options() {
     if (options_.threading == Threading::kInline) {
         options_.driver.threading = MediaDriverOptions::Threading::kInline;
     }
-    return options_.attach_to.empty() ? check_driver(options_.driver) : Status(Done{});
+    if (!options_.attach_to.empty()) {
+        return Done{};
+    }
+    FULMAR_TRY_VOID(check_driver(options_.driver));
+    FULMAR_TRY(driver, settings_of(options_.driver));
+    return check_closed(link_mode_of(driver));
+}
+
+Status RunningArchive::check_closed(layout::LinkMode mode) const {
+    const archive::ServerOptions& server = options_.server;
+    if (server.allows_anonymous || credentials_ != nullptr) {
+        return Done{};
+    }
+    for (const std::string& text :
+        {server.local_control_channel, server.control_enabled ? server.control_channel : ""}) {
+        const auto channel = config::ChannelUri::parse(text);
+        if (!channel || channel->media() != config::Media::kUdp ||
+            (mode == layout::LinkMode::kRequire && channel->find("ats") != "false")) {
+            continue;
+        }
+        if (!is_only_local(std::string(channel->find("endpoint").value_or("0.0.0.0:0")))) {
+            return fail(ErrorCode::kGeneric,
+                "anybody who reaches " + text +
+                    " could read the recordings: give this archive a credentials-file, or its driver a "
+                    R"(secure-dir, or set allow-anonymous = true; see "Off loopback, daemons are closed" in CHANGELOG.md)");
+        }
+    }
+    return Done{};
 }
 
 Status RunningArchive::check_storage_fault() const {

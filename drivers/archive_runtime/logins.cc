@@ -2,8 +2,11 @@
 
 #include <filesystem>
 
+#include "client/hosts.h"
+#include "drivers/driver_runtime/system_resolver.h"
 #include "drivers/secret_file/secret_file.h"
 #include "health/path_troubles.h"
+#include "port/endpoint.h"
 
 namespace fulmar::drivers {
 
@@ -38,6 +41,18 @@ Status check_logins_stay(bool has_logins, bool is_to_have_logins) {
         return fail(ErrorCode::kGeneric, "a credentials-file can be added or removed only by a restart");
     }
     return Done{};
+}
+
+std::string resolved_endpoint(const std::string& endpoint) {
+    if (port::parse_endpoint(endpoint)) {
+        return endpoint;
+    }
+    const auto ip = SystemResolver().resolve(std::string(client::host_of(endpoint)));
+    return ip ? port::to_string(port::Endpoint{*ip, 0}) : "";
+}
+
+bool is_only_local(const std::string& endpoint) {
+    return client::is_loopback(resolved_endpoint(endpoint));
 }
 
 Result<std::unique_ptr<Counter>> add_reload_alarm(Client& client, const std::string& who) {

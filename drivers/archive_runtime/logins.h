@@ -25,4 +25,10 @@ using Logins = std::vector<config::CredentialLine>;
 /// Adds the counter that raises the trouble of a failed reload while it is 1. `who` names the process.
 [[nodiscard]] Result<std::unique_ptr<Counter>> add_reload_alarm(Client& client, const std::string& who);
 
+/// Returns the endpoint with its host's address, or an empty text if that is unknown. It may wait for a name
+/// server.
+[[nodiscard]] std::string resolved_endpoint(const std::string& endpoint);
+/// Whether only this machine reaches `host:port`.
+[[nodiscard]] bool is_only_local(const std::string& endpoint);
+
 }  // namespace fulmar::drivers

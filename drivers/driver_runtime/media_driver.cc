@@ -78,6 +78,7 @@ class RunningDriver final : public MediaDriver {
         : listener_(std::move(callbacks.on_error)),
           on_terminate_(std::move(callbacks.on_terminate)),
           on_notice_(std::move(callbacks.on_notice)),
+          feed_gate_(std::move(callbacks.feed_gate)),
           has_resource_thread_(has_resource_thread) {}
     ~RunningDriver() override { close(); }
     /// A forked child must not run the members' destructors, which join threads, stop devices and delete
@@ -143,6 +144,7 @@ class RunningDriver final : public MediaDriver {
     CallbackListener listener_;
     std::function<void()> on_terminate_;
     std::function<void(const std::string&)> on_notice_;
+    agent::FeedGate feed_gate_;
     std::unique_ptr<SealedLinks> sealed_;  // none: all packets are plain
     OpenPorts ports_;
     std::unique_ptr<agent::DriverCore> core_;
@@ -231,6 +233,7 @@ Status RunningDriver::start(DriverSettings settings) {
         }
     };
     parts.on_notice = on_notice_;
+    parts.feed_gate = feed_gate_;
     const bool has_lane = settings.fast_path && plan_.mode == ThreadingMode::kInvoker;
     std::shared_ptr<port::Lane> lane = has_lane ? std::make_shared<port::Lane>() : nullptr;
     parts.lane = lane;
@@ -433,10 +436,11 @@ Result<std::unique_ptr<MediaDriver>> start_driver(
     return std::unique_ptr<MediaDriver>(std::move(driver));
 }
 
-Result<std::unique_ptr<MediaDriver>> start_driver(MediaDriverOptions options) {
+Result<std::unique_ptr<MediaDriver>> start_driver(MediaDriverOptions options, agent::FeedGate feed_gate) {
     FULMAR_TRY(settings, load_settings(options));
     auto driver = start_driver(std::move(settings),
-        {std::move(options.on_error), std::move(options.on_terminate), std::move(options.on_notice)},
+        {std::move(options.on_error), std::move(options.on_terminate), std::move(options.on_notice),
+            std::move(feed_gate)},
         options.has_resource_thread);
     if (!driver) {
         return fail(driver.error().code,

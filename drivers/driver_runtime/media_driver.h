@@ -6,6 +6,7 @@
 #include <memory>
 #include <string>
 
+#include "agent/feed_gate.h"
 #include "drivers/driver_runtime/driver_settings.h"
 #include "fulmar/driver.h"
 #include "port/endpoint.h"
@@ -16,6 +17,7 @@ struct DriverCallbacks {
     std::function<void(const Error&)> on_error;
     std::function<void()> on_terminate;
     std::function<void(const std::string& line)> on_notice;
+    agent::FeedGate feed_gate{};
 };
 
 /// settings: as loaded; what follows from others is filled in here. threading_mode kInvoker: the caller
@@ -26,7 +28,8 @@ struct DriverCallbacks {
 
 /// As MediaDriver::start(), but close() does not drain. Members, archives and the tool have protocols of
 /// their own that tell what has arrived, and must not wait for a peer that hangs.
-[[nodiscard]] Result<std::unique_ptr<MediaDriver>> start_driver(MediaDriverOptions options);
+[[nodiscard]] Result<std::unique_ptr<MediaDriver>> start_driver(
+    MediaDriverOptions options, agent::FeedGate feed_gate = {});
 
 /// As MediaDriver::drain(), but it does not count what earlier clients have left for receivers that are gone.
 [[nodiscard]] std::int64_t drain_daemon(MediaDriver& driver);

@@ -5,6 +5,7 @@
 
 #include "client/hosts.h"
 #include "config/port_spec.h"
+#include "drivers/archive_runtime/logins.h"
 #include "drivers/driver_runtime/system_resolver.h"
 #include "drivers/packet_udp/interfaces.h"
 #include "drivers/secure_dir/secure_folder.h"
@@ -73,13 +74,12 @@ Status check_address(
     return packets.fit(interfaces.mtu_of(*ip), "the interface " + interfaces.name_of(*ip), true);
 }
 
-/// Returns the endpoint with its host's address, or an empty text if that is unknown.
-std::string resolved_endpoint(const std::string& endpoint) {
-    if (port::parse_endpoint(endpoint)) {
-        return endpoint;
+std::vector<cluster::MemberAddress> own_addresses(const cluster::MemberOptions& member) {
+    std::vector<cluster::MemberAddress> addresses = member.further_own;
+    if (const cluster::MemberAddress* own = member.find(member.id)) {
+        addresses.push_back(*own);
     }
-    const auto ip = SystemResolver().resolve(std::string(client::host_of(endpoint)));
-    return ip ? port::to_string(port::Endpoint{*ip, 0}) : "";
+    return addresses;
 }
 
 }  // namespace
@@ -90,15 +90,33 @@ Status check_links(const NodeOptions& options, const DriverSettings& driver, boo
     }
     FULMAR_TRY_VOID(check_own_role(driver.secure_dir));
     const cluster::MemberOptions& member = options.member;
-    std::vector<cluster::MemberAddress> addresses = member.further_own;
-    if (const cluster::MemberAddress* own = member.find(member.id)) {
-        addresses.push_back(*own);
-    }
-    for (const cluster::MemberAddress& own : addresses) {
+    for (const cluster::MemberAddress& own : own_addresses(member)) {
         // Feeds and replays have the log's frames too, and leave from the clients' address.
         for (const std::string& address : {own.log, own.ingress}) {
             FULMAR_TRY_VOID(
                 address.empty() ? Done{} : check_address(address, driver, member.log_mtu, has_log));
+        }
+    }
+    return Done{};
+}
+
+Status check_closed(const NodeOptions& options, layout::LinkMode mode, bool has_key) {
+    const bool has_logins = !options.credentials_file.empty() || options.container.relays_logins;
+    if (options.allows_anonymous || mode == layout::LinkMode::kRequire || (has_logins && has_key)) {
+        return Done{};
+    }
+    for (const cluster::MemberAddress& own : own_addresses(options.member)) {
+        for (const std::string& address : {own.ingress, own.consensus}) {
+            if (!is_only_local(address)) {
+                const std::string lacking = !has_logins && !has_key ? "a credentials-file and a key-file"
+                                            : has_logins            ? "a key-file without zeros"
+                                                                    : "a credentials-file";
+                return fail(ErrorCode::kGeneric,
+                    "anybody who reaches " + address + " could " +
+                        (has_logins ? "pose as a member" : "read and write") + ": give this member " +
+                        lacking + ", or a secure-dir, or set allow-anonymous = true; " +
+                        R"(see "Off loopback, daemons are closed" in CHANGELOG.md)");
+            }
         }
     }
     return Done{};

@@ -12,6 +12,9 @@ namespace fulmar::drivers {
 /// errors: the driver's name has not the role member, or a sealed frame of the log fits into no packet.
 [[nodiscard]] Status check_links(const NodeOptions& options, const DriverSettings& driver, bool has_log);
 
+/// errors: other machines reach the member, and could pose as its clients or as members.
+[[nodiscard]] Status check_closed(const NodeOptions& options, layout::LinkMode mode, bool has_key);
+
 /// Returns the address of a member that none of the driver's ports reaches, or an empty text.
 [[nodiscard]] std::string unrouted_member(const NodeOptions& options, const DriverSettings& driver);
 

@@ -11,6 +11,11 @@ namespace fulmar::drivers {
 struct NodeSecrets {
     cluster::MemberKeys keys{};
     Logins logins{};
+
+    /// A key of zeros, in either place, lets anybody in.
+    [[nodiscard]] bool has_key() const {
+        return keys.key != cluster::Secret{} && keys.other_key != cluster::Secret{};
+    }
 };
 
 /// errors: kGeneric, one line with the path.

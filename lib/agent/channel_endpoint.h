@@ -116,6 +116,7 @@ struct SendChannelEndpoint : ChannelEndpoint {
     std::vector<std::unique_ptr<Transport>> transports;
     port::Endpoint destination;
     std::int64_t call_tag = 0;  ///< see call_routes.h; 0: none; never changes
+    bool is_feed = false;       ///< never changes
     std::int32_t ttl = 0;       ///< of a multicast group; 0: as the system has it
     std::unique_ptr<transport::DestinationTracker> destinations;  ///< of a multi-destination publication
     observe::Counter destination_count;                           ///< conductor allocates

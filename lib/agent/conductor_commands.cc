@@ -6,6 +6,7 @@
 
 #include "agent/channel_links.h"
 #include "agent/conductor.h"
+#include "config/channel_uri.h"
 #include "config/type_of_service.h"
 
 namespace fulmar::agent {
@@ -198,6 +199,13 @@ void Conductor::on_add(PendingAdd add) {
     if (usable) {
         add.params = std::move(params).value();
         add.traits = config::traits_of(add.params, add.stream_id);
+        // Counters and errors show the channel, and a feed's `gtag` is a secret.
+        constexpr std::int32_t kFeedStream = 110;
+        if (add.params.group_tag && add.stream_id == kFeedStream) {
+            config::ChannelUri shown = config::ChannelUri::parse(add.channel).value();
+            shown.erase("gtag");
+            add.channel = shown.text();
+        }
         usable = choose_link(services_, add);
     }
     if (!usable) {

@@ -197,6 +197,7 @@ void DriverCore::create_network_agents() {
     sender.system = system_;
     sender.clock = parts_.clock;
     sender.status_poll_ratio = parts_.options.send_to_status_poll_ratio;
+    sender.feed_gate = parts_.feed_gate;
     sender.crowd = parts_.options.crowd;
     sender.stall_threshold = parts_.options.stall_threshold;
     ReceiverContext receiver;

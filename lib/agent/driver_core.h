@@ -48,6 +48,7 @@ struct DriverParts {
     std::function<void(observe::CountersManager& counters, std::int64_t now_ms)> add_counters;
     /// Hears what is no error and yet worth a line to the user.
     std::function<void(const std::string& line)> on_notice;
+    FeedGate feed_gate;
     /// Shared with the clients of this process by a driver that only poll_inline serves; none: no fast path.
     std::shared_ptr<port::Lane> lane;
 };

@@ -62,6 +62,7 @@ Result<SendChannelEndpoint*> SendEndpoints::create(PendingAdd& add) {
     endpoint->ttl = add.is_multicast() ? add.ttl(services_.options) : 0;
     endpoint->port = add.port;
     endpoint->call_tag = add.call_tag();
+    endpoint->is_feed = add.traits.is_broadcast;
     FULMAR_TRY_VOID(add_endpoint_counters(services_, endpoint->transport, *add.binding, add));
     if (add.params.is_multi_destination()) {
         FULMAR_TRY_VOID(add_destination_tracker(*endpoint, add));

@@ -59,6 +59,13 @@ template <class Turns>
     }
     return next;
 }
+
+[[gnu::noinline]] bool passes(const FeedGate& gate, const SendChannelEndpoint& feed,
+    const wire::StatusMessage& message, const port::Endpoint& source) {
+    return !gate || gate(message.has_group_tag ? message.group_tag : 0, source,
+                        std::ranges::contains(feed.destinations->all(), source,
+                            &transport::DestinationTracker::Destination::address));
+}
 }  // namespace
 
 Sender::Sender(SenderContext context)
@@ -441,7 +448,8 @@ void Sender::on_datagram(
             packet.binding->is_unreachable = false;
             wire::StatusMessage message = wire::read_status_message(packet.bytes);
             context_.system[SystemCounter::kStatusMessagesReceived].increment_relaxed();
-            if (endpoint.call_tag != 0 && !is_relayed && !calls_.admits(now, endpoint, message)) {
+            if ((endpoint.call_tag != 0 && !is_relayed && !calls_.admits(now, endpoint, message)) ||
+                (endpoint.is_feed && !passes(context_.feed_gate, endpoint, message, packet.source))) {
                 context_.system[SystemCounter::kStatusMessagesRejected].increment_relaxed();
                 break;
             }

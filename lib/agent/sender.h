@@ -14,6 +14,7 @@
 #include "agent/channel_endpoint.h"
 #include "agent/collected_sends.h"
 #include "agent/crowd.h"
+#include "agent/feed_gate.h"
 #include "agent/producer_search.h"
 #include "agent/sweep.h"
 #include "fulmar/time.h"
@@ -48,6 +49,7 @@ struct SenderContext {
     /// While data goes out, the queues are looked at in one cycle of so many.
     std::int32_t status_poll_ratio = 6;
     CrowdOptions crowd;
+    FeedGate feed_gate;  ///< none: a feed admits everybody
 };
 
 class Sender {

@@ -91,6 +91,8 @@ struct ServerOptions {
     /// Null: everybody may do everything. Both outlive the server.
     Authenticator* authenticator = nullptr;
     Authoriser* authoriser = nullptr;
+    /// Without an authenticator, a client on plain UDP may delete recordings too.
+    bool allows_anonymous = false;
 
     /// Hears of what went wrong and belongs to nobody's request, and of recordings that ended by an error.
     std::function<void(const Error&)> on_error;

@@ -1,5 +1,7 @@
 #include "archive_server/requests.h"
 
+#include <algorithm>
+#include <array>
 #include <type_traits>
 
 #include "archive/catalog_file.h"
@@ -22,6 +24,14 @@ Asker asker_of(const Request& request) {
 /// Copies a channel for a request that may wait. A channel that is too long stays so, at a bounded cost.
 std::string kept_channel(std::string_view channel) {
     return std::string(channel.substr(0, config::kChannelLengthMax + 1));
+}
+
+/// Whether such a request takes messages out of a recording.
+bool deletes(std::uint16_t template_id) {
+    constexpr std::array<std::uint16_t, 6> kKinds{TruncateRecordingRequest::kId, PurgeRecordingRequest::kId,
+        PurgeSegmentsRequest::kId, DetachSegmentsRequest::kId, DeleteDetachedSegmentsRequest::kId,
+        MigrateSegmentsRequest::kId};
+    return std::ranges::contains(kKinds, template_id);
 }
 
 template <class M>
@@ -184,6 +194,14 @@ ControlSession* Requests::session_of(const Image& image, std::int64_t id, std::u
 bool Requests::is_authorised(ControlSession& session, std::uint16_t template_id, Asker asker) {
     if (std::string why = session.rights().why_not(template_id); !why.empty()) {
         context_.deny(asker, std::move(why));
+        return false;
+    }
+    if (const Rights& rights = session.rights();
+        deletes(template_id) && !rights.is_local && !rights.is_sealed() &&
+        context_.options.authenticator == nullptr && !context_.options.allows_anonymous) {
+        context_.deny(asker,
+            "unauthorised action: a client without a login may not delete over UDP; ask from the archive's own driver, or "
+            R"(give the archive a credentials-file, or allow-anonymous = true; see "Deleting needs a login" in CHANGELOG.md)");
         return false;
     }
     Authoriser* authoriser = context_.options.authoriser;

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/printable.h"
+
 namespace fulmar::cluster {
 
 bool BackupClaims::is_valid_name(std::string_view name) {
@@ -30,6 +32,15 @@ void BackupClaims::retire(std::string_view name) {
 const BackupClaim* BackupClaims::find(std::string_view name) const {
     const auto found = std::ranges::find(claims_, name, &BackupClaim::name);
     return found == claims_.end() ? nullptr : &*found;
+}
+
+std::string explain_unknown_backup(std::string_view name, std::span<const BackupClaim> claims) {
+    std::string known;
+    for (const BackupClaim& claim : claims) {
+        known += (known.empty() ? "" : ", ") + base::printable(claim.name);
+    }
+    return "the members know no backup '" + base::printable(name) + "': they know " +
+           (known.empty() ? "none at all" : known);
 }
 
 }  // namespace fulmar::cluster

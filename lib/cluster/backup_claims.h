@@ -53,4 +53,7 @@ class BackupClaims {
     std::vector<BackupClaim> claims_;
 };
 
+/// Returns the refusal for a name that none of these claims has.
+[[nodiscard]] std::string explain_unknown_backup(std::string_view name, std::span<const BackupClaim> claims);
+
 }  // namespace fulmar::cluster

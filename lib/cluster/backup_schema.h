@@ -29,7 +29,7 @@ struct ReportBackup
           sbe::Field<"gaps", 8, std::uint32_t, sbe::Since<3>>, sbe::Data<"name", 4, sbe::VarUtf8>,
           sbe::Data<"head", 5, sbe::VarBytes>, sbe::Data<"expected", 6, sbe::VarBytes>> {};
 
-/// Asks the leader to end a backup's claim. If the members are configured with admins, only those may ask.
+/// Asks the leader to end a backup's claim. Only an admin may ask.
 struct RetireBackup : sbe::Message<BackupSchema, "RetireBackup", 2, sbe::Data<"name", 1, sbe::VarUtf8>> {};
 
 struct ListBackups : sbe::Message<BackupSchema, "ListBackups", 3> {};

@@ -24,17 +24,18 @@ enum class OperatorVerb : std::uint8_t {
     kSnapshot = 2,
     kSuspend = 3,
     kResume = 4,
-    kShutdown = 5,    ///< of this member, in order
-    kReplace = 6,     ///< A different member has this id now, and its disk is to be taken in.
-    kRemove = 7,      ///< the member named does not count any more
-    kSequencer = 8,   ///< how the sequencer is; memberId: the first source to tell of, 0 for all
-    kStandbys = 9,    ///< a list of a sequencer's leader; its operator_wire.h encodes which one
-    kUpgrade = 10,    ///< raises the cluster's level to the newest that the leader knows
-    kRetention = 11,  ///< what a sequencer keeps; memberId: the first item to tell of
-    kAdd = 20,        ///< the member becomes a learner; a SeatWanted (member_record_schema.h) follows
-    kPromote = 21,    ///< the learner named is to vote
-    kDemote = 22,     ///< the member named is to stay a learner
-    kFound = 23,      ///< a new cluster; memberId: the member to which the operator has given the command
+    kShutdown = 5,       ///< of this member, in order
+    kReplace = 6,        ///< A different member has this id now, and its disk is to be taken in.
+    kRemove = 7,         ///< the member named does not count any more
+    kSequencer = 8,      ///< how the sequencer is; memberId: the first source to tell of, 0 for all
+    kStandbys = 9,       ///< a list of a sequencer's leader; its operator_wire.h encodes which one
+    kUpgrade = 10,       ///< raises the cluster's level to the newest that the leader knows
+    kRetention = 11,     ///< what a sequencer keeps; memberId: the first item to tell of
+    kAdd = 20,           ///< the member becomes a learner; a SeatWanted (member_record_schema.h) follows
+    kPromote = 21,       ///< the learner named is to vote
+    kDemote = 22,        ///< the member named is to stay a learner
+    kFound = 23,         ///< a new cluster; memberId: the member to which the operator has given the command
+    kRetireBackup = 24,  ///< a RetireBackup (backup_schema.h) follows
 };
 /// Whether a verb only asks how things are.
 [[nodiscard]] constexpr bool is_question(OperatorVerb verb) {
@@ -54,7 +55,8 @@ struct OperatorVerbType
           sbe::Value<"STANDBYS", OperatorVerb::kStandbys>, sbe::Value<"UPGRADE", OperatorVerb::kUpgrade>,
           sbe::Value<"RETENTION", OperatorVerb::kRetention>, sbe::Value<"ADD", OperatorVerb::kAdd>,
           sbe::Value<"PROMOTE", OperatorVerb::kPromote>, sbe::Value<"DEMOTE", OperatorVerb::kDemote>,
-          sbe::Value<"FOUND", OperatorVerb::kFound>> {};
+          sbe::Value<"FOUND", OperatorVerb::kFound>,
+          sbe::Value<"RETIRE_BACKUP", OperatorVerb::kRetireBackup>> {};
 
 struct OperatorRequest
     : sbe::Message<OperatorSchema, "OperatorRequest", 1, sbe::Field<"correlationId", 1, std::int64_t>,

@@ -8,6 +8,9 @@
 
 namespace fulmar::cluster {
 
+/// This entry of ServiceNames::settings says that another process admits the clients.
+inline constexpr std::string_view kOutsideAuthenticator = R"(authenticator = "ipc")";
+
 struct ServiceNames {
     std::vector<std::string> names;
     /// Those on which the services' results depend, each as a configuration file takes it.

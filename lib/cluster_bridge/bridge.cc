@@ -469,7 +469,7 @@ void install(cluster::MemberOptions& member, const Options& options) {
         services.settings.push_back("container.app-version = \"" + std::to_string(major) + ".0.0\"");
     }
     if (options.relays_logins) {
-        services.settings.emplace_back(R"(authenticator = "ipc")");
+        services.settings.emplace_back(cluster::kOutsideAuthenticator);
     }
     member.services = services.text();
     if (!options.empty_snapshots) {

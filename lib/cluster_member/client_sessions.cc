@@ -75,6 +75,7 @@ ClientSessions::Session& ClientSessions::add(
     session.egress = egress != nullptr ? std::move(egress) : stream_to(opening);
     session.correlation_id = opening.correlation_id;
     const SessionWay way = session_way(options_, opening.response_channel);
+    session.is_outside = way.is_outside;
     if (!way.is_outside) {
         session.principal = opening.principal;
     }
@@ -415,9 +416,13 @@ void ClientSessions::check(Session& session, Instant now) {
     } else if (session.egress->is_broken() || !session.egress->trouble().empty()) {
         end(session, CloseReason::kServiceAction, session.egress->trouble());
     } else if (!std::exchange(session.is_login_checked, true) && options_.authenticator != nullptr &&
-               !session.principal.empty() && !options_.authenticator->knows(session.principal)) {
-        end(session, CloseReason::kServiceAction,
-            "its login is no longer in the `credentials-file` of member " + std::to_string(options_.id));
+               !session.is_outside && !options_.authenticator->knows(session.principal)) {
+        // A client takes a timeout as a reason to connect again, and then it logs in.
+        session.principal.empty()
+            ? end(session, CloseReason::kTimeout, "the members now demand a login: connect again with one")
+            : end(session, CloseReason::kServiceAction,
+                  "its login is no longer in the `credentials-file` of member " +
+                      std::to_string(options_.id));
     }
 }
 

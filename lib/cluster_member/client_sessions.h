@@ -46,6 +46,7 @@ class ClientSessions {
         bool sends_requests = false;  ///< It has sent a command or a question, so it is no stock client.
         bool is_of_service = false;   ///< It helps to answer the clients, as a sequencer's replica does.
         bool is_tenant = false;       ///< A tenant has opened it.
+        bool is_outside = false;      ///< An OutsideAuthenticator has admitted it.
         std::int32_t placement = 0;   ///< what its program has told of layout/placement.h, or 0
         bool is_told = false;         ///< who leads; or it knows by itself
         bool is_ending = false;       ///< the log is to close it, or was told to

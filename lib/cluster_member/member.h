@@ -110,8 +110,13 @@ class Member final : private ConsensusHandler, private StateOutput, private Oper
     [[nodiscard]] const std::optional<health::Cause>& cause() const { return cause_.cause(); }
     /// Returns this member's own wall clock.  units: ns since 1970
     [[nodiscard]] std::int64_t clock_ns() const { return health_.clock_ns(now_); }
-    /// Its services or its state differ from a quorum's, so it serves no clients.
+    /// Its services, its state or its protection differ from a quorum's, so it serves no clients.
     [[nodiscard]] bool is_apart() const { return comparison_.is_apart(); }
+    [[nodiscard]] bool lacks_logins() const override { return comparison_.lacks_logins(); }
+    /// Whether a reader of its feed must show a pass.
+    [[nodiscard]] bool is_feed_closed() const {
+        return lacks_logins() || (options_.authenticator != nullptr && !membership_.levels.has_old_readers());
+    }
     /// Clients are served here.
     [[nodiscard]] bool is_serving() const { return clients_.leadership().is_ours; }
     [[nodiscard]] const ClientSessions& sessions() const { return clients_.sessions(); }
@@ -208,6 +213,7 @@ class Member final : private ConsensusHandler, private StateOutput, private Oper
     [[nodiscard]] Status on_verb(OperatorVerb verb, std::int32_t member) override;
     [[nodiscard]] Status on_add(
         std::int32_t member, std::string_view address, std::string_view ingress) override;
+    Status on_retire_backup(std::string_view name) override;
     [[nodiscard]] std::string link_names() const;
     void tell_history(sbe::Encoder<StatusAnswer>& answer) const;
     [[nodiscard]] std::string why_not_serving() const;

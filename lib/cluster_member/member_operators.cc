@@ -165,7 +165,7 @@ void Member::tell_history(sbe::Encoder<StatusAnswer>& answer) const {
         .set<"historyLow">(branch.id.low)
         .set<"branchPosition">(branch.position)
         .set<"branchCause">(static_cast<std::uint8_t>(branch.cause))
-        .set<"areReplaysOpen">(membership_.levels.are_replays_open() ? 1 : 0)
+        .set<"areReplaysOpen">(0)
         .set<"clusterTime">(health_.time().at(now_));
     answer.data<"upgradeObstacles">(membership_.levels.upgrade_obstacles());
 }
@@ -187,7 +187,7 @@ void Member::reload(const MemberOptions& fresh) {
 }
 
 void Member::check_logins() {
-    requests_.server().revoke_tickets();
+    requests_.server().tickets().revoke_all();
     clients_.sessions().check_logins();
 }
 
@@ -206,6 +206,11 @@ Status Member::on_add(std::int32_t member, std::string_view address, std::string
         return fulmar::fail(ErrorCode::kGeneric, why_not_serving());
     }
     return membership_.commands.add(member, address, ingress, now_);
+}
+
+Status Member::on_retire_backup(std::string_view name) {
+    return is_serving() ? requests_.backups().retire(name)
+                        : fulmar::fail(ErrorCode::kGeneric, why_not_serving());
 }
 
 Status Member::on_verb(OperatorVerb verb, std::int32_t member) {
@@ -268,6 +273,7 @@ Status Member::on_verb(OperatorVerb verb, std::int32_t member) {
         case OperatorVerb::kUpgrade: return membership_.levels.upgrade();
         case OperatorVerb::kReplace: return membership_.commands.replace(member);
         case OperatorVerb::kAdd: return on_add(member, {}, {});  // It is refused, since it has no address.
+        case OperatorVerb::kRetireBackup: return on_retire_backup({});  // This one has no name.
         case OperatorVerb::kPromote: return membership_.commands.promote(member);
         case OperatorVerb::kDemote:
             return membership_.commands.dismiss(member, MemberRole::kLearner, layer());

@@ -16,7 +16,7 @@ cluster_member_sources = files(
     'operators/operator_answers.cc', 'operators/operator_commands.cc', 'operators/question_relay.cc',
     'operators/remote_status.cc',
     'requests/backup_refusals.cc', 'requests/backup_requests.cc', 'requests/chunk_server.cc', 'requests/cluster_requests.cc',
-    'requests/visit.cc', 'requests/visit_client.cc', 'requests/visit_log.cc', 'requests/visit_login.cc',
+    'requests/feed_passes.cc', 'requests/visit.cc', 'requests/visit_client.cc', 'requests/visit_log.cc', 'requests/visit_login.cc',
     'requests/visit_server.cc', 'requests/visit_tickets.cc')
 cluster_member_deps = [health_dep, cluster_log_dep, cluster_dep, archive_streams_dep, raft_dep, client_dep]
 cluster_member_lib = static_library('fulmar_cluster_member', cluster_member_sources,

@@ -87,7 +87,8 @@ struct MemberOptions {
     std::string release{};
     /// The data centre in which it runs (is_zone_name()). It may be empty.
     std::string zone{};
-    /// Members compare their logins by these. Each has their count above a hash. A 0 is not compared.
+    /// Members compare their logins by these. Each has their count above a hash. A 0 means no logins, or is
+    /// not told.
     struct LoginDigests {
         static constexpr int kHashBits = 40;
         std::uint64_t names = 0;
@@ -153,8 +154,6 @@ struct MemberOptions {
     std::vector<std::string> admins;
     /// Whether admins may give the commands of OperatorVerb over the network.
     bool remote_commands = false;
-    /// Whether readers may replay the log without a login. See has_open_replays().
-    std::optional<bool> open_replays;
 
     /// Whether a plain cluster serves backups. See allows_backups().
     bool serves_backups = false;
@@ -179,11 +178,6 @@ struct MemberOptions {
         const std::string_view name(reinterpret_cast<const char*>(principal.data()), principal.size());
         return (admins.empty() && backup_clients.empty()) || is_admin(principal) ||
                (!name.empty() && std::ranges::find(backup_clients, name) != backup_clients.end());
-    }
-    /// Without the setting, replays are open in a cluster that may have readers which send no credentials.
-    [[nodiscard]] bool has_open_replays(const History& history) const {
-        return open_replays.value_or(
-            history.branches.empty() || history.branches.front().cause != BranchCause::kCreated);
     }
     /// A layer that publishes its log always serves backups.
     [[nodiscard]] bool allows_backups() const { return serves_backups || layer.reads_log; }

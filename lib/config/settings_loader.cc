@@ -141,6 +141,11 @@ Status SettingsLoader::apply_name(
         }
         return Done{};
     }
+    if (const auto gone = std::ranges::find(scope_.removed, name, &RemovedSetting::name);
+        gone != scope_.removed.end()) {
+        return refuse(where + ": " + quoted(name) + " is no longer a setting: remove it; see \"" +
+                      std::string(gone->step) + "\" in CHANGELOG.md");
+    }
     // A map inside a table has names for keys, and any of them may be that of a setting too.
     const std::size_t first_dot = name.find('.');
     const std::size_t second_dot = name.find('.', first_dot + 1);

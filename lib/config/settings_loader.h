@@ -10,6 +10,7 @@
 
 #include <cstdint>
 #include <map>
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -29,6 +30,11 @@ struct SettingOrigin {
 };
 
 /// Which names belong to a program, and what they are worth.
+struct RemovedSetting {
+    std::string_view name;
+    std::string_view step;  ///< its title in CHANGELOG.md
+};
+
 struct SettingScope {
     /// Before our own names in the environment: FULMAR_MTU_LENGTH. They go before Aeron's.
     std::string_view env_prefix = "FULMAR_";
@@ -41,6 +47,7 @@ struct SettingScope {
     bool environment_is_strict = true;
     /// Judges properties of Aeron's that no row has, where leaving one unused could harm. errors: why not.
     Status (*check_unused)(std::string_view property, std::string_view value) = nullptr;
+    std::span<const RemovedSetting> removed{};
 };
 
 class SettingsLoader {

@@ -139,6 +139,9 @@ constexpr auto kTable = std::to_array<KindRow>({
         "check the line to it, and its members' disks"},
 
     // One member
+    {Kind::kFeedOpen, "feed_open", kWarning, kCluster, "fulmar_troubles", "FulmarTroubleLasts",
+        "anybody who reaches the members can read the live feed without a login, because the level is below 7",
+        "link the feed's readers with this release, and then run <cluster upgrade>"},
     {Kind::kNoLeader, "no_leader", kCritical, kMember, "fulmar_cluster_leader", "FulmarClusterWithoutLeader",
         "{it} knows no leader[[; its directory is empty, but member {caller} knows it from an existing "
         "cluster, so it founds none|{?waits}; its directory is empty, and it founds no cluster by itself|"

@@ -33,6 +33,7 @@ enum class Kind : std::uint8_t {
     kZonesSimilar,
     kZoneNotReady,
     kZoneBehind,
+    kFeedOpen,
     // One member
     kNoLeader,
     kMemberRefused,

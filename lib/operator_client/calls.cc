@@ -1,5 +1,6 @@
 #include "operator_client/calls.h"
 
+#include "cluster/backup_schema.h"
 #include "cluster/member_record_schema.h"
 #include "cluster/view_schema.h"
 #include "cluster/visit_schema.h"
@@ -18,6 +19,12 @@ Request request_for(const sequencer::StatusQuestion& question) {
 }
 
 Request request_for(const ClusterCommand& command) {
+    if (!command.backup.empty()) {
+        return {command.verb, command.member,
+            cluster::encode_visit<cluster::RetireBackup>(
+                [&command](
+                    sbe::Encoder<cluster::RetireBackup>& retire) { retire.data<"name">(command.backup); })};
+    }
     if (command.address.empty()) {
         return {command.verb, command.member};
     }

@@ -25,6 +25,7 @@ struct ClusterCommand {
     std::int32_t member = -1;  ///< the member that the verb is about
     std::string address{};     ///< kAdd: the `host:port` at which the other members reach it
     std::string ingress{};     ///< kAdd: where clients reach it, if that differs
+    std::string backup{};      ///< kRetireBackup: its name
 };
 
 [[nodiscard]] Request request_for(const sequencer::StatusQuestion& question);

@@ -84,7 +84,8 @@ def _member(host: Host, disk: str, memory: str, number: int, load: Load, setting
     # Aeron waits ten seconds for a leader, and NATS four.
     config = config_text({
         'id': number, 'dir': f'{disk}/{number}', 'driver-dir': f'{memory}/{number}',
-        'durability': 'quorum' if load.is_synced else 'memory', 'election-timeout': '1s', 'may-found': True, **settings,
+        'durability': 'quorum' if load.is_synced else 'memory', 'election-timeout': '1s', 'may-found': True,
+        'allow-anonymous': True, **settings,
         'members': {other: f'{address}:20000' for other, address in enumerate(ADDRESSES)}})
     return [host.program('apps/fulmar-node/fulmar-node'), '--config', _write(host, f'{disk}/{number}.toml', config)]
 

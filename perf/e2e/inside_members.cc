@@ -185,6 +185,7 @@ drivers::NodeOptions InsideMembers::options_of(int id) const {
     node.dir = fmt::format("{}/node{}", dir_, id);
     node.services = {"echo"};
     node.member.may_found = true;
+    node.allows_anonymous = true;
     node.idle = config::IdleStrategy::kBackoff;  // One thread polls all members, and wakes no other.
     if (options_.has_memif) {
         node.driver.settings.push_back("hugepages=" + options_.hugepages);

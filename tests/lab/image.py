@@ -62,6 +62,13 @@ def check_waiting(members):
     members.check_alive()
 
 
+def make_secrets(folder):
+    """Runs the page's commands. The Secret becomes a folder, which the pods mount."""
+    commands = next(block for block in re.findall(r'^```sh\n(.*?)^```', PAGE.read_text(), re.M | re.S) if 'create secret' in block)
+    kubectl = 'kubectl() { mkdir -m 755 "../secret-$4"; for file in "${@:5}"; do cp "${file#--from-file=}" "../secret-$4"; done; }'
+    command('bash', '-ec', f'cd "$0"; {kubectl}\n{commands}', folder)
+
+
 def play_in(run, folder, stack):
     def start(name, *words, **options):
         process = subprocess.Popen([*map(str, words)], stderr=stack.enter_context(open(folder / f'{name}.log', 'w')), text=True,
@@ -80,6 +87,7 @@ def play_in(run, folder, stack):
         teller.await_more()
         run.say(f'{what}: {teller.answered} answers so far')
 
+    make_secrets(folder)
     members = stack.enter_context(StatefulSet(PAGE, pathlib.Path(run.options.image), folder))
     members.create(0, 10)
     await_that(lambda: members.pods[0].probe('livenessProbe') == 200, 'a live first member', 30)
@@ -96,12 +104,16 @@ def play_in(run, folder, stack):
     names = re.search(r'`--members (\S+)`', PAGE.read_text())[1]
     driver = start('driver', programs / 'fulmard', stdout=subprocess.PIPE)
     assert any('ready in' in line for line in driver.stdout), "the clients' driver has ended"
-    start('bank', run.options.bank, '--members', names, '--replica', 'a', stdout=subprocess.DEVNULL)
+    start('bank', run.options.bank, '--members', names, '--replica', 'a', '--credentials-file', folder / 'secrets/bank.login',
+          stdout=subprocess.DEVNULL)
     members.pods[0].execute('fulmar', 'status', '--wait', '--live', 'bank=1', '--timeout', '30s')
     teller = Teller(start('teller', programs / 'fulmar', 'send', '--members', names, '--timeout', '80',
+                          '--credentials-file', folder / 'secrets/teller.login',
                           stdin=subprocess.PIPE, stdout=subprocess.PIPE))
     teller.start()
     teller.await_more()
+    stranger = start('stranger', programs / 'fulmar', 'send', '--members', names, 'alice 1')
+    assert stranger.wait(60) == 1, 'a client without a login has written'
 
     for index in (2, 1, 0):
         replace(f'member {index} was stopped, and has a new address', 'TERM', {index: 20 + index})

@@ -69,7 +69,14 @@ class Pod:
             os.chown(folder, 0, self.owner.pod['securityContext']['fsGroup'])
             folder.chmod(0o2775)
             return bound(folder, mount['mountPath'])
-        memory = next(volume['emptyDir'] for volume in self.owner.pod['volumes'] if volume['name'] == mount['name'])
+        volume = next(volume for volume in self.owner.pod['volumes'] if volume['name'] == mount['name'])
+        if 'secret' in volume:
+            folder = self.owner.folder / f'secret-{volume["secret"]["secretName"]}'
+            for file in folder.iterdir():
+                os.chown(file, 0, self.owner.pod['securityContext']['fsGroup'])
+                file.chmod(volume['secret']['defaultMode'])
+            return bound(folder, mount['mountPath'], 'ro')
+        memory = volume['emptyDir']
         assert memory['medium'] == 'Memory', memory
         return {'destination': mount['mountPath'], 'type': 'tmpfs', 'source': 'tmpfs',
                 'options': [f'size={bytes_of(memory["sizeLimit"])}', 'mode=1777']}

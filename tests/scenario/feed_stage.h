@@ -105,7 +105,7 @@ class FeedMember final : public sim::Actor {
             return subscription.poll(
                 [&](std::span<const std::byte> message, const Header&) { on_request(message); }, 10);
         });
-        work += visits != nullptr ? visits->poll(now, leader, open_replays) : 0;
+        work += visits != nullptr ? visits->poll(now, leader) : 0;
         work += on_turn ? on_turn(now) : 0;
         return work + replays->poll(now, commit);
     }
@@ -136,7 +136,6 @@ class FeedMember final : public sim::Actor {
     std::unique_ptr<sequencer::FeedReplays> replays;
 
     bool has_visits = true;  ///< false: it is of an older version
-    cluster::OpenReplays open_replays = cluster::OpenReplays::kOff;
     std::function<void(cluster::Visit&)> on_visit = [](cluster::Visit&) {};
     std::function<int(Instant)> on_turn;
     std::unique_ptr<cluster::VisitServer> visits;

@@ -24,11 +24,7 @@ void answer_only_as_leader(VisitStage& stage) {
 
 void answer_with_principal(VisitStage& stage) {
     for (const auto& member : stage.member_list) {
-        member->on_visit = [](cluster::Visit& visit) {
-            if (text_of(visit.request()) == "open" || visit.require_login()) {
-                visit.answer(visit.principal());
-            }
-        };
+        member->on_visit = [](cluster::Visit& visit) { visit.answer(visit.principal()); };
     }
 }
 
@@ -178,7 +174,7 @@ TEST_CASE("visits: a visitor logs in once at a member, and again after its resta
 
     const auto shown = ann.visitor->ticket(0);
     std::vector<std::byte> ticket(shown.begin(), shown.end());
-    const auto is_valid = [&] { return stage.member(0).visits->tickets().is_logged_in(ticket, {}); };
+    const auto is_valid = [&] { return stage.member(0).visits->tickets().check(ticket, {}).has_value(); };
     for (std::byte& each : ticket) {
         each ^= std::byte{1};
         CHECK_FALSE(is_valid());
@@ -192,7 +188,7 @@ TEST_CASE("visits: a visitor logs in once at a member, and again after its resta
     CHECK(doorkeeper.ended == 3);
 }
 
-TEST_CASE("visits: open replays admit a visitor without credentials, but not to what needs a login") {
+TEST_CASE("visits: no request is answered without a whole login") {
     Doorkeeper doorkeeper;
     VisitStage stage(1, &doorkeeper);
     answer_with_principal(stage);
@@ -200,17 +196,30 @@ TEST_CASE("visits: open replays admit a visitor without credentials, but not to 
     VisitingProcess eve(stage, {.credentials = showing("eve")});
     VisitingProcess bob(stage, {.credentials = showing("bob", "41")});
     CHECK(mentions(nobody.call({}, "open"), "must log in"));
-
-    stage.member(0).open_replays = cluster::OpenReplays::kUndecided;
-    CHECK(nobody.call({}, "open", milliseconds(100)).fault == VisitFault::kUnreachable);
-    stage.member(0).open_replays = cluster::OpenReplays::kOn;
-    CHECK(nobody.call({}, "open").is_ok());
-    CHECK(nobody.call({}, "snapshot").fault == VisitFault::kNotLoggedIn);
     CHECK(mentions(eve.call({}, "open"), "not accepted"));
     CHECK(mentions(bob.call({}, "open"), "not accepted"));
+}
 
-    stage.member(0).open_replays = cluster::OpenReplays::kOff;
-    CHECK(nobody.call({}, "open").fault == VisitFault::kNotLoggedIn);
+TEST_CASE("visits: a ticket has the feed pass of its login, which is the same at all members") {
+    Doorkeeper doorkeeper;
+    VisitStage stage(2, &doorkeeper);
+    VisitingProcess ann(stage, {.credentials = showing("ann")});
+    VisitingProcess bob(stage, {.credentials = showing("bob", "42")});
+    for (const int member : {0, 1}) {
+        REQUIRE(ann.call(VisitTarget::member(member)).is_ok());
+        REQUIRE(bob.call(VisitTarget::member(member)).is_ok());
+        CHECK(cluster::feed_pass_in(ann.visitor->ticket(member)) == cluster::feed_pass("ann", ""));
+        CHECK(cluster::feed_pass_in(bob.visitor->ticket(member)) == cluster::feed_pass("bob", "42"));
+    }
+}
+
+TEST_CASE("visits: a member that lacks the others' logins sends each visitor on") {
+    VisitStage stage(2);
+    VisitingProcess process(stage);
+    REQUIRE(process.call(VisitTarget::member(0)).is_ok());
+    stage.member(0).visits->tickets().set_closed(true);
+    CHECK(mentions(process.call(VisitTarget::member(0), "?", milliseconds(300)), "lacks the logins"));
+    CHECK(process.call({}).member == 1);
 }
 
 TEST_CASE("visits: older members are told from members that are down, and an upgrade is noticed") {

@@ -258,8 +258,6 @@ TEST_CASE("visits: a replay needs a login, which is renewed after the member's r
     VisitingProcess process(stage, {.credentials = showing("bob", "42")});
     ReplayAsker asker(stage, process);
     CHECK_FALSE(asker.is_served());
-    REQUIRE_FALSE(stage.member(0).errors.empty());
-    CHECK(stage.member(0).errors.front().find("open-replays") != std::string::npos);
     asker.log_in();
     CHECK(asker.is_served());
     stage.member(0).draw_new_key();
@@ -267,16 +265,12 @@ TEST_CASE("visits: a replay needs a login, which is renewed after the member's r
     CHECK(asker.replay->refusal().empty());
 }
 
-TEST_CASE("visits: a reader without credentials is told why it gets no replay, unless replays are open") {
+TEST_CASE("visits: a reader without credentials is told why it gets no replay") {
     Doorkeeper doorkeeper;
     VisitStage stage(1, &doorkeeper);
     stage.write(10);
     VisitingProcess process(stage);
     ReplayAsker asker(stage, process);
-    stage.member(0).open_replays = cluster::OpenReplays::kOn;
-    CHECK(asker.is_served());
-    stage.member(0).open_replays = cluster::OpenReplays::kOff;
-    CHECK(stage.run_until([&] { return stage.member(0).replays->size() == 0; }, milliseconds(50)));
     asker.log_in();
     CHECK_FALSE(asker.is_served());
     CHECK(stage.member(0).errors.empty());

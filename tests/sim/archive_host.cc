@@ -128,6 +128,7 @@ int ArchiveHost::poll_start() {
     ports.recorder_storage = process.hub.get();
     ports.replayer_storage = process.hub.get();
     archive::ServerOptions server = options_.server;
+    server.allows_anonymous = true;
     server.on_error = [this](const Error& error) {
         if (verdict_.verbose()) {
             verdict_.note("archive: " + error.message);

@@ -144,9 +144,12 @@ class Process:
         self.args = args
         environment = {key: value for key, value in os.environ.items()
                        if not key.startswith(('AERON_', 'FULMAR_'))}
-        # Tests start new clusters all the time. One that tries the default gives this variable the value None.
+        # Tests start new clusters without logins all the time. One that tries a default gives its variable the value None.
         if any(os.path.basename(arg) == 'fulmar-node' for arg in args):
             environment['FULMAR_NODE_MAY_FOUND'] = 'true'
+            environment['FULMAR_NODE_ALLOW_ANONYMOUS'] = 'true'
+        if any(os.path.basename(arg) == 'fulmar-archive' for arg in args):
+            environment['FULMAR_ARCHIVE_ALLOW_ANONYMOUS'] = 'true'
         environment = {key: value for key, value in {**environment, **(env or {})}.items() if value is not None}
         self._lines = {'stdout': [], 'stderr': []}
         self.child = Child(args, stdin=stdin or subprocess.DEVNULL, stdout=subprocess.PIPE,

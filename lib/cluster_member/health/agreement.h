@@ -6,6 +6,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <map>
+#include <optional>
 
 #include "raft/membership.h"
 
@@ -42,6 +43,21 @@ template <class Value>
         most = std::max(most, count);
     }
     return most + silent < members.majority() ? Agreement::kNone : Agreement::kUnknown;
+}
+
+/// Returns a voter whose value is higher than that of `member`, unless a quorum shares the latter.
+template <class Value>
+[[nodiscard]] std::optional<raft::MemberId> stricter_than(
+    raft::MemberId member, const std::map<raft::MemberId, Value>& values, const raft::Membership& members) {
+    const auto own = values.find(member);
+    if (own == values.end() || agreement_of(member, values, members) == Agreement::kShared) {
+        return std::nullopt;
+    }
+    const auto found = std::ranges::find_if(members.members, [&](const raft::Member& each) {
+        const auto theirs = values.find(each.id);
+        return each.is_voter && theirs != values.end() && theirs->second > own->second;
+    });
+    return found == members.members.end() ? std::nullopt : std::optional(found->id);
 }
 
 }  // namespace fulmar::cluster

@@ -4,6 +4,7 @@
 #include <string_view>
 
 #include "cluster/export_advice.h"
+#include "cluster/service_names.h"
 #include "fulmar/sbe/dispatch.h"
 
 namespace fulmar::cluster {
@@ -44,7 +45,7 @@ MemberComparison::MemberComparison(
       settings_(options, node, links),
       hashes_(options.id) {
     if (!options.services.empty()) {
-        services_[options.id] = printable(options.services);
+        note_services(options.id, options.services);
     }
 }
 
@@ -99,7 +100,11 @@ bool MemberComparison::on_message(const Direction& way, std::span<const std::byt
             on(way.from, told);
         }
     });
-    return is_taken || settings_.on_message(way, message);
+    if (!is_taken && settings_.on_message(way, message)) {
+        is_taken = true;
+        judge();
+    }
+    return is_taken;
 }
 
 void MemberComparison::on(raft::MemberId from, const sbe::Decoder<ListedMember>& listed) {
@@ -115,8 +120,15 @@ void MemberComparison::on(raft::MemberId from, const sbe::Decoder<ListedMember>&
 }
 
 void MemberComparison::on(raft::MemberId from, const sbe::Decoder<RunningServices>& running) {
-    services_[from] = printable(running.data<"names">());
+    note_services(from, running.data<"names">());
     judge();
+}
+
+void MemberComparison::note_services(raft::MemberId member, std::string_view names) {
+    services_[member] = printable(names);
+    const bool has_authenticator =
+        std::ranges::contains(ServiceNames::parse(names).settings, kOutsideAuthenticator);
+    settings_.strictness().note(member, Strictness::Setting::kAuthenticator, has_authenticator ? 1 : 0);
 }
 
 // ---- states
@@ -167,20 +179,24 @@ void MemberComparison::on(raft::MemberId from, const sbe::Decoder<StateHash>& st
 void MemberComparison::judge() {
     judged_membership_ = node_.membership_position();
     hashes_.judge(node_.membership());
+    settings_.note_own();
+    lack_ = settings_.strictness().lack_of(options_.id, node_.membership());
     is_apart_ = is_apart(options_.id);
 }
 
 bool MemberComparison::is_apart(raft::MemberId member) const {
     const raft::Membership& members = node_.membership();
     return agreement_of(member, services_, members) == Agreement::kApart ||
-           hashes_.agreement(member, members) == Agreement::kApart;
+           hashes_.agreement(member, members) == Agreement::kApart ||
+           settings_.strictness().lack_of(member, members).has_value();
 }
 
 bool MemberComparison::is_with_quorum(raft::MemberId member) const {
     const raft::Membership& members = node_.membership();
     const Agreement services = agreement_of(member, services_, members);
     const Agreement state = hashes_.agreement(member, members);
-    return !is_apart(member) && (services == Agreement::kShared || state == Agreement::kShared);
+    return !is_apart(member) &&
+           (services == Agreement::kShared || state == Agreement::kShared || lack_.has_value());
 }
 
 Status MemberComparison::check_alike(raft::MemberId member) const {
@@ -298,7 +314,7 @@ void MemberComparison::describe_services(std::vector<std::string>& lines) const 
             break;
         case Agreement::kNone:
             lines.emplace_back(
-                "no quorum runs the same services: all members go on, and what clients are "
+                "no quorum runs the same services: the strictest members go on, and what clients are "
                 "told depends on who leads");
             break;
         case Agreement::kShared:
@@ -307,6 +323,11 @@ void MemberComparison::describe_services(std::vector<std::string>& lines) const 
 }
 
 void MemberComparison::describe_settings(std::vector<std::string>& lines) const {
+    if (lack_) {
+        lines.push_back(name(lack_->stricter) + " is stricter than this member in " +
+                        std::string(Strictness::kNames[std::to_underlying(lack_->setting)]) +
+                        ", and no quorum is as lax: this member serves no clients; give it that setting");
+    }
     for (const MemberAddress& member : options_.members) {
         const PeerSettings::Told* told = settings_.find(member.id);
         if (told != nullptr && !told->difference.empty() && !is_outside(member.id)) {

@@ -5,8 +5,9 @@
 /// Several times a second, the leader asks for the hashes at the present end of its log. Each member sends
 /// its hash when it has applied the log up to that position.
 ///
-/// A member whose services or state differ from a quorum's is *apart*, and serves no clients. Members
-/// exchange their lists of services when they connect, so a candidate has them before any vote.
+/// A member whose services or state differ from a quorum's is *apart*, and serves no clients. So is one
+/// that is too lax (strictness.h). Members exchange their services and settings when they connect, so a
+/// candidate has them before any vote.
 ///
 /// threads: the member's.
 #pragma once
@@ -57,11 +58,15 @@ class MemberComparison {
         }
     }
 
-    /// Whether this member's services or state differ from those of a quorum.
     [[nodiscard]] bool is_apart() const { return is_apart_; }
+    /// Whether this member is apart because it would admit clients that others refuse.
+    [[nodiscard]] bool lacks_logins() const {
+        return lack_ && lack_->setting <= Strictness::Setting::kAuthenticator;
+    }
     /// Whether a member is known to be apart.
     [[nodiscard]] bool is_apart(raft::MemberId member) const;
-    /// Whether a member is known to agree with a quorum, and can be given the leadership.
+    /// Whether a member is known to agree with a quorum or to be the strictest, and can be given the
+    /// leadership.
     [[nodiscard]] bool is_with_quorum(raft::MemberId member) const;
     /// Returns a line of text for each present difference.
     [[nodiscard]] const std::vector<std::string>& differences() const { return differences_; }
@@ -86,6 +91,7 @@ class MemberComparison {
     void answer_requests(std::int64_t position, std::uint64_t hash);
     template <class M, class Fill>
     void tell_all(Fill&& fill);
+    void note_services(raft::MemberId member, std::string_view names);
     void judge();
     [[nodiscard]] bool is_outside(raft::MemberId member) const;
     void find_differences(Instant now);
@@ -105,6 +111,7 @@ class MemberComparison {
     PassedHashes passed_;
     std::vector<Request> requests_;  // by position
     bool is_apart_ = false;
+    std::optional<Strictness::Lack> lack_;
 
     Instant introduce_at_{};
     Instant request_at_{};

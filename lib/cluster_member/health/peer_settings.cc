@@ -33,10 +33,27 @@ std::string differing_setting(const sbe::Decoder<OwnSettings>& theirs, const Mem
         return "member " + std::to_string(theirs.get<"from">()) +
                " has other sequencer.applications or sequencer.logins than member " + std::to_string(own.id);
     }
+    if (const auto logins = theirs.get<"loginNames">();
+        logins && (*logins != 0) != (own.login_digests.names != 0)) {
+        const auto [with, without] =
+            *logins != 0 ? std::pair(theirs.get<"from">(), own.id) : std::pair(own.id, theirs.get<"from">());
+        return "member " + std::to_string(with) + " has a credentials-file, and member " +
+               std::to_string(without) + " has none";
+    }
     return {};
 }
 
+int rank_of(raft::Durability durability) {
+    return durability == raft::Durability::kAll ? 2 : durability == raft::Durability::kQuorum ? 1 : 0;
+}
+
 }  // namespace
+
+void PeerSettings::note_own() {
+    strictness_.note(options_.id, Strictness::Setting::kLogins, options_.login_digests.names != 0 ? 1 : 0);
+    strictness_.note(options_.id, Strictness::Setting::kWriters, options_.layer.writers_digest != 0 ? 1 : 0);
+    strictness_.note(options_.id, Strictness::Setting::kDurability, rank_of(options_.durability));
+}
 
 void PeerSettings::tell(raft::MemberId to) {
     links_.send<OwnSettings>(to, [&](sbe::Encoder<OwnSettings>& message) {
@@ -69,6 +86,13 @@ bool PeerSettings::on_message(const Direction& way, std::span<const std::byte> m
     }
     Told& told = told_[way.from];
     told.difference = differing_setting(*theirs, options_);
+    if (const auto logins = theirs->get<"loginNames">()) {
+        strictness_.note(way.from, Strictness::Setting::kLogins, *logins != 0 ? 1 : 0);
+    }
+    strictness_.note(
+        way.from, Strictness::Setting::kWriters, theirs->get<"writers">().value_or(0) != 0 ? 1 : 0);
+    strictness_.note(way.from, Strictness::Setting::kDurability,
+        rank_of(static_cast<raft::Durability>(theirs->get<"durability">())));
     told.lacks_us = theirs->get<"isOutside">() != 0;
     told.logins = {theirs->get<"loginNames">().value_or(0), theirs->get<"loginSecrets">().value_or(0)};
     copies_[way.from] = {

@@ -8,6 +8,7 @@
 #include <string_view>
 
 #include "cluster_member/consensus_links.h"
+#include "cluster_member/health/strictness.h"
 #include "cluster_member/options.h"
 #include "health/zone_health.h"
 #include "raft/node.h"
@@ -25,7 +26,14 @@ class PeerSettings {
     };
 
     PeerSettings(const MemberOptions& options, const raft::Node& node, ConsensusLinks& links)
-        : options_(options), node_(node), links_(links) {}
+        : options_(options), node_(node), links_(links) {
+        note_own();
+    }
+
+    /// Takes this member's settings again, which a reload may have changed.
+    void note_own();
+    [[nodiscard]] const Strictness& strictness() const { return strictness_; }
+    [[nodiscard]] Strictness& strictness() { return strictness_; }
 
     void tell(raft::MemberId to);
     /// Returns false if the message is not an OwnSettings.
@@ -63,6 +71,7 @@ class PeerSettings {
     const raft::Node& node_;
     ConsensusLinks& links_;
     std::map<raft::MemberId, Told> told_;
+    Strictness strictness_;
     std::map<raft::MemberId, std::string> zones_;
     std::map<raft::MemberId, UsableCopy> copies_;
 };

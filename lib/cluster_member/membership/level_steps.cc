@@ -152,24 +152,18 @@ Status LevelSteps::check_newcomer(raft::MemberId member) const {
     return Done{};
 }
 
-bool LevelSteps::are_replays_open() const {
-    const MemberOptions& options = parts_.options;
-    return options.authenticator != nullptr && options.layer.reads_log && !parts_.state.is_unused() &&
-           options.has_open_replays(parts_.state.history());
+bool LevelSteps::has_old_readers() const {
+    return knows_level_ && parts_.state.history().level < Level::kCautions;
 }
 
-void LevelSteps::give_notice() {
-    // The history is only known for certain when the log has been applied.
-    if (parts_.state.is_unused() || parts_.node.leader() == raft::kNobody ||
-        parts_.state.position() < parts_.node.commit()) {
-        return;
+/// A member that starts from an old snapshot has an old level, until it has applied the log.
+void LevelSteps::await_level() {
+    if (first_commit_ == 0 && parts_.node.leader() != raft::kNobody) {
+        first_commit_ = parts_.node.role() == raft::Role::kLeader
+                            ? parts_.node.log_end()
+                            : std::max(parts_.node.commit(), parts_.node.leader_commit());
     }
-    has_given_notice_ = true;
-    if (are_replays_open() && !parts_.options.open_replays && parts_.options.on_notice) {
-        parts_.options.on_notice(
-            "notice: readers may replay the log without a login, since programs of older versions send none; "
-            "set `open-replays = false` when all are upgraded, or `true` to keep it so without this notice");
-    }
+    knows_level_ = first_commit_ > 0 && !parts_.state.is_unused() && parts_.state.position() >= first_commit_;
 }
 
 }  // namespace fulmar::cluster

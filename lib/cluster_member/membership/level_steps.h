@@ -52,15 +52,14 @@ class LevelSteps {
     /// errors: its version cannot read the log's level, or its log belongs to another history.
     [[nodiscard]] Status check_newcomer(raft::MemberId member) const;
 
-    /// Warns once if readers may replay the log without a login, and the configuration does not say so
-    /// explicitly. Every member calls this.
+    /// Every member calls this with its chores.
     void watch() {
-        if (!has_given_notice_) {
-            give_notice();
+        if (!knows_level_) [[unlikely]] {
+            await_level();
         }
     }
-    /// Returns whether readers may replay the log although clients must log in.
-    [[nodiscard]] bool are_replays_open() const;
+    /// Whether the level is known to admit the readers of 0.5.0, which show no pass.
+    [[nodiscard]] bool has_old_readers() const;
 
   private:
     /// Returns the newest level that a member supports, or nothing if the member does not answer.
@@ -71,13 +70,14 @@ class LevelSteps {
     /// Logs the newest level. A log that has a history keeps it, so that backups, snapshots and bookmarks
     /// stay valid.
     [[nodiscard]] bool append_newest_level();
-    void give_notice();
+    void await_level();
 
     const Parts parts_;
     const MacKey draws_;
     raft::Term appended_in_ = -1;
     Level appended_ = Level::kFirst;  // the level that was appended in the term appended_in_
-    bool has_given_notice_ = false;
+    std::int64_t first_commit_ = 0;   // the first one that this member has heard of
+    bool knows_level_ = false;
 };
 
 }  // namespace fulmar::cluster

@@ -4,6 +4,7 @@
 #include <string>
 
 #include "base/bytes.h"
+#include "cluster/backup_schema.h"
 #include "cluster/member_record_schema.h"
 #include "cluster/relay_schema.h"
 #include "cluster_member/log_appender.h"
@@ -100,10 +101,14 @@ void OperatorCommands::execute(const Asker& asker, const sbe::Decoder<OperatorRe
     }
     const std::int32_t member = request.get<"memberId">();
     const auto wanted = sbe::Decoder<SeatWanted>::decode(rest);
-    CommandRecord record{claimed_author(rest.subspan(wanted ? wanted->encoded_length() : 0), asker.member),
-        command_words(verb, member)};
+    const auto retired =
+        sbe::Decoder<RetireBackup>::decode(rest.first(verb == OperatorVerb::kRetireBackup ? rest.size() : 0));
+    const std::size_t author_at = wanted ? wanted->encoded_length() : retired ? retired->encoded_length() : 0;
+    CommandRecord record{claimed_author(rest.subspan(author_at), asker.member),
+        retired ? "backup retire " + record_word(retired->data<"name">()) : command_words(verb, member)};
     const Status done = parts_.log.act(record, [&] {
-        return verb == OperatorVerb::kAdd && wanted
+        return retired ? handler.on_retire_backup(retired->data<"name">())
+               : verb == OperatorVerb::kAdd && wanted
                    ? handler.on_add(member, wanted->data<"address">(), wanted->data<"ingress">())
                    : handler.on_verb(verb, member);
     });

@@ -33,6 +33,10 @@ class OperatorHandler {
     /// The same for OperatorVerb::kAdd. `ingress` is empty if clients use `address`.
     [[nodiscard]] virtual Status on_add(
         std::int32_t member, std::string_view address, std::string_view ingress) = 0;
+    /// The same for OperatorVerb::kRetireBackup.
+    [[nodiscard]] virtual Status on_retire_backup(std::string_view name) = 0;
+    /// Whether other members demand logins and this one does not. It then answers nobody over the network.
+    [[nodiscard]] virtual bool lacks_logins() const = 0;
 
   protected:
     ~OperatorHandler() = default;

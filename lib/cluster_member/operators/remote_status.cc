@@ -31,7 +31,7 @@ int RemoteStatus::poll(Instant now, OperatorHandler& handler) {
                requests_.poll_images(
                    [&](const Image& image, std::span<const std::byte> message, const Header& header) {
                        const auto request = sbe::Decoder<RemoteRequest>::decode(message);
-                       if (request && header.is_unfragmented()) {
+                       if (request && header.is_unfragmented() && !handler.lacks_logins()) {
                            take(*request, message, image.peer(), now);
                        }
                    },
@@ -153,8 +153,9 @@ std::optional<std::vector<std::byte>> RemoteStatus::log_in(
             challenge.template data<"challenge">(decision.bytes);
         });
     } else if (decision.kind == Kind::kReject) {
-        visitor.egress->post(
-            answers_.outcome(question.correlation_id, {login_advice(!question.credentials.empty())}), {});
+        visitor.egress->post(answers_.outcome(question.correlation_id,
+                                 {login_advice(options_, !question.credentials.empty())}),
+            {});
     }
     return decision.kind == Kind::kAccept ? std::optional(decision.bytes) : std::nullopt;
 }

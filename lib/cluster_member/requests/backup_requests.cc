@@ -24,9 +24,6 @@ bool BackupRequests::on_visit(Visit& visit, Instant now) {
 }
 
 bool BackupRequests::admit(Visit& visit) const {
-    if (!visit.require_login()) {
-        return false;
-    }
     if (!parts_.leadership.is_ours) {
         visit.refuse(VisitFault::kNotLeader, "only the leader keeps the backups' claims");
     } else if (parts_.state.history().level < Level::kHistory) {
@@ -78,22 +75,27 @@ bool BackupRequests::take(Visit& visit, const sbe::Decoder<ReportBackup>& report
 }
 
 bool BackupRequests::take(Visit& visit, const sbe::Decoder<RetireBackup>& request) {
-    const MemberOptions& options = parts_.options;
-    const bool has_admins = !options.admins.empty();
-    if (has_admins ? !options.is_admin(visit.principal()) : !options.may_run_backups(visit.principal())) {
-        visit.refuse(
-            VisitFault::kRefused, std::string("only the ") + (has_admins ? "`admins`" : "`backup-clients`") +
-                                      " in the members' configuration may do this: log in as one of them");
+    if (!parts_.options.is_admin(visit.principal())) {
+        visit.refuse(VisitFault::kRefused,
+            "only the members' `admins` may retire a backup: log in as one of them, or run this on a member's machine "
+            R"(with only its `driver-dir` as --dir; see "Only an admin retires a backup" in CHANGELOG.md)");
         return false;
     }
     const std::string_view name = request.data<"name">();
-    if (find(name) != nullptr && parts_.state.position() >= parts_.appender.backups_retired_until()) {
-        // The visitor repeats its request.
-        (void)parts_.appender.act_once(
-            {login_author(visit.principal()), "backup retire " + record_word(name)},
-            [&] { return parts_.appender.append_backup_retired(name); });
-    }
+    // The visitor repeats its request.
+    (void)parts_.appender.act_once({login_author(visit.principal()), "backup retire " + record_word(name)},
+        [&] { return retire(name); });
     return true;
+}
+
+Status BackupRequests::retire(std::string_view name) {
+    if (find(name) == nullptr) {
+        return fail(ErrorCode::kGeneric, explain_unknown_backup(name, parts_.state.backups()));
+    }
+    return parts_.state.position() >= parts_.appender.backups_retired_until() &&
+                   parts_.appender.append_backup_retired(name)
+               ? Status(Done{})
+               : fail(ErrorCode::kResourceTemporarilyUnavailable, "the log takes nothing now: try again");
 }
 
 std::map<std::string, Duration> BackupRequests::silent(std::int64_t time_ns, Instant now) {

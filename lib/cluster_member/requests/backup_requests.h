@@ -10,6 +10,7 @@
 #include <string_view>
 
 #include "cluster/backup_schema.h"
+#include "fulmar/result.h"
 #include "fulmar/sbe/decoder.h"
 #include "fulmar/time.h"
 #include "health/backup_silences.h"
@@ -39,6 +40,8 @@ class BackupRequests {
 
     /// Returns false if the request is not one of its own.
     bool on_visit(Visit& visit, Instant now);
+    /// Ends a claim. Only a leader that serves may call this.
+    [[nodiscard]] Status retire(std::string_view name);
     /// Returns MemberHealth::silent_backups.  time_ns: the cluster's time
     [[nodiscard]] std::map<std::string, Duration> silent(std::int64_t time_ns, Instant now);
     /// Returns MemberHealth::backup_gaps.

@@ -38,13 +38,6 @@ int ClusterRequests::poll(Instant now) {
     return work;
 }
 
-OpenReplays ClusterRequests::open_replays() const {
-    if (!has_state_ && !member_.options.open_replays) {
-        return OpenReplays::kUndecided;
-    }
-    return member_.options.has_open_replays(member_.state.history()) ? OpenReplays::kOn : OpenReplays::kOff;
-}
-
 /// The first entries of a branch are held back until the state names their history.
 LogChunks::Extent ClusterRequests::extent() const {
     return {std::min(member_.state.used_until(), member_.log.written()), member_.health.clock_ns(now_)};
@@ -70,9 +63,6 @@ bool ClusterRequests::on_visit(Visit& visit) {
 }
 
 bool ClusterRequests::admit(Visit& visit) const {
-    if (!visit.require_login()) {
-        return false;
-    }
     if (!member_.options.allows_backups()) {
         visit.refuse(VisitFault::kRefused,
             name() +

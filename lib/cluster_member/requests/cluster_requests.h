@@ -43,7 +43,6 @@ class ClusterRequests {
     /// Returns false if the request is none of the three.
     [[nodiscard]] bool on_visit(Visit& visit);
     int poll(Instant now);
-    [[nodiscard]] OpenReplays open_replays() const;
 
   private:
     /// If it returns false, the visit has been refused.

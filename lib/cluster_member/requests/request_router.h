@@ -27,7 +27,7 @@ class RequestRouter {
 
     int poll(Instant now, raft::MemberId leader) {
         now_ = now;
-        const int work = server_.poll(now, leader, log_.open_replays());
+        const int work = server_.poll(now, leader);
         return work + log_.poll(now);
     }
 

@@ -47,15 +47,7 @@ bool Visit::require(Right right) {
         refuse(VisitFault::kRefused, explain_role(*caller_.peer, right));
         return false;
     }
-    return require_login();
-}
-
-bool Visit::require_login() {
-    if (!is_logged_in()) {
-        refuse(VisitFault::kNotLoggedIn,
-            "`open-replays` covers only replays, and this request needs a login: give --credentials-file");
-    }
-    return is_logged_in();
+    return true;
 }
 
 }  // namespace fulmar::cluster

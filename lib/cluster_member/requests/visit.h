@@ -1,4 +1,5 @@
-/// One request of a visitor, as a member's handler sees it (lib/decisions/0117).
+/// One request of a visitor, as a member's handler sees it (lib/decisions/0117). The visitor has logged in if
+/// the member has logins.
 ///
 /// A handler answers it, refuses it, or defers it. If no handler does any of these, the visitor is told
 /// VisitFault::kUnknown. The same request may come again after it has been answered, but not while it is
@@ -49,7 +50,6 @@ class Visit {
   public:
     struct Caller {
         std::uint64_t visitor_id = 0;
-        bool is_logged_in = false;
         std::span<const std::byte> principal{};
         const LinkPeer* peer = nullptr;
     };
@@ -61,12 +61,7 @@ class Visit {
     [[nodiscard]] std::span<const std::byte> request() const { return request_; }
     /// Returns the schema id in the request's header, or 0 if it is too short to have one.
     [[nodiscard]] std::uint16_t schema_id() const;
-    /// It is true for everybody at a member without an authenticator. It is false for a visitor without
-    /// credentials, whom `open-replays` has let in.
-    [[nodiscard]] bool is_logged_in() const { return caller_.is_logged_in; }
-    /// Returns is_logged_in(), and refuses with advice if that is false.
-    [[nodiscard]] bool require_login();
-    /// The same for a request that the visitor's role must permit too.
+    /// Returns whether the visitor's role permits the request, and refuses with advice if not.
     [[nodiscard]] bool require(Right right);
     /// Returns the peer_name() of the visitor's driver. It ends with the handler's call.
     [[nodiscard]] std::string_view peer() const { return peer_name(caller_.peer); }

@@ -4,6 +4,7 @@
 
 #include "base/assert.h"
 #include "cluster/visit_schema.h"
+#include "cluster_member/options.h"
 
 namespace fulmar::cluster {
 
@@ -12,6 +13,7 @@ Login& Login::operator=(Login&& other) noexcept {
         end();
         authenticator_ = other.authenticator_;
         id_ = std::exchange(other.id_, 0);
+        shown_ = std::move(other.shown_);
     }
     return *this;
 }
@@ -21,6 +23,8 @@ Login::Decision Login::begin(archive::Authenticator& authenticator, std::int64_t
     end();
     authenticator_ = &authenticator;
     id_ = id;
+    shown_.assign(reinterpret_cast<const char*>(credentials.data()), credentials.size());
+    answered_.clear();
     Decision decision = authenticator.on_connect(id, credentials, now);
     if (decision.kind == Decision::Kind::kChallenge && decision.bytes.size() > kVisitCredentialsMax) {
         decision = {};
@@ -33,6 +37,7 @@ Login::Decision Login::begin(archive::Authenticator& authenticator, std::int64_t
 
 Login::Decision Login::respond(std::span<const std::byte> credentials, Instant now) {
     FULMAR_ASSERT(id_ != 0, "only a challenge is answered");
+    answered_.assign(reinterpret_cast<const char*>(credentials.data()), credentials.size());
     Decision decision = authenticator_->on_challenge_response(id_, credentials, now);
     end();
     return decision.kind == Decision::Kind::kAccept ? decision : Decision{};
@@ -44,7 +49,11 @@ void Login::end() {
     }
 }
 
-std::string_view login_advice(bool has_credentials) {
+std::string_view login_advice(const MemberOptions& options, bool has_credentials) {
+    if (options.make_external && options.login_digests.names == 0) {
+        return "tools and backups must log in, and the members have no `credentials-file`: give them one, or use --dir "
+               R"(on a member's machine; see "Tools of a Java cluster log in" in CHANGELOG.md)";
+    }
     return has_credentials
                ? "the credentials were not accepted: --credentials-file needs a line of the members' "
                  "`credentials-file`"

@@ -6,12 +6,16 @@
 #include <cstddef>
 #include <cstdint>
 #include <span>
+#include <string>
 #include <string_view>
 #include <utility>
 
 #include "archive/auth.h"
+#include "cluster_member/requests/feed_passes.h"
 
 namespace fulmar::cluster {
+
+struct MemberOptions;
 
 class Login {
   public:
@@ -29,16 +33,20 @@ class Login {
     [[nodiscard]] Decision respond(std::span<const std::byte> credentials, Instant now);
     /// Returns the id of the login that waits for the response to its challenge, or 0.
     [[nodiscard]] std::int64_t challenged_id() const { return id_; }
+    /// Returns the feed pass of the login that was last accepted.
+    [[nodiscard]] std::int64_t pass() const { return feed_pass(shown_, answered_); }
 
   private:
     void end();
 
     archive::Authenticator* authenticator_ = nullptr;
     std::int64_t id_ = 0;
+    std::string shown_;
+    std::string answered_;
 };
 
 /// Returns the line for a visitor whom the authenticator has rejected.
-[[nodiscard]] std::string_view login_advice(bool has_credentials);
+[[nodiscard]] std::string_view login_advice(const MemberOptions& options, bool has_credentials);
 
 /// Whether `host:port` from the network can stand in a channel without adding parameters to it.
 [[nodiscard]] bool is_plain_endpoint(std::string_view endpoint);

@@ -33,10 +33,9 @@ VisitServer::VisitServer(const MemberOptions& options, Client& client, const Sec
     }
 }
 
-int VisitServer::poll(Instant now, raft::MemberId leader, OpenReplays open_replays) {
+int VisitServer::poll(Instant now, raft::MemberId leader) {
     now_ = now;
     host_.leader = leader;
-    tickets_.set_open_replays(open_replays);
     const auto take_fragment = [this](const Image& image, std::span<const std::byte> fragment,
                                    const Header& header) {
         peer_ = image.peer();
@@ -102,19 +101,25 @@ void VisitServer::serve(
     if (make_notice_ && (!std::exchange(client->has_notice, true) || is_hello)) {
         client->post(id, VisitStep::kHistory, make_notice_());
     }
-    const auto holder = tickets_.check(request.data<"ticket">(), client->peer());
-    if (!holder) {
+    const auto principal = tickets_.check(request.data<"ticket">(), client->peer());
+    if (!principal && !tickets_.is_closed()) {
         return client->post(id, VisitStep::kLoginNeeded);
     }
     if (!client->open(id)) {
         return;
     }
+    if (!principal) {
+        return VisitReply(client, id)
+            .refuse(VisitFault::kAgain,
+                "member " + std::to_string(host_.options.id) +
+                    " lacks the logins of other members, so it serves nobody: give it their settings");
+    }
     if (!members_.empty() && client->members_told != members_changes_) {
         client->members_told = members_changes_;
         client->post(id, VisitStep::kMembers, members_);
     }
-    Visit visit(request.data<"request">(),
-        {request.get<"visitorId">(), holder->is_logged_in, holder->principal, peer_}, VisitReply(client, id));
+    Visit visit(
+        request.data<"request">(), {request.get<"visitorId">(), *principal, peer_}, VisitReply(client, id));
     if (is_hello) {
         return visit.answer({});
     }
@@ -136,10 +141,14 @@ void VisitServer::log_in(VisitClient& client, const sbe::Decoder<VisitLogin>& lo
     const std::span<const std::byte> credentials = login.data<"credentials">();
     archive::Authenticator* const authenticator = host_.options.authenticator;
     if (authenticator == nullptr) {
-        return client.post(id, VisitStep::kTicket, tickets_.issue({.is_logged_in = true}, client.peer()));
+        return client.post(id, VisitStep::kTicket, tickets_.issue({}, 0, client.peer()));
     }
+    const auto reject = [&] {
+        const std::string_view advice = login_advice(host_.options, !credentials.empty());
+        client.post(id, VisitStep::kRejected, std::as_bytes(std::span(advice)));
+    };
     if (credentials.size() > kVisitCredentialsMax) {
-        return reject(client, id, true);
+        return reject();
     }
     const bool is_response = login.get<"isResponse">() != 0;
     if (is_response && (client.login.challenged_id() == 0 || id != client.login_request_id)) {
@@ -152,25 +161,15 @@ void VisitServer::log_in(VisitClient& client, const sbe::Decoder<VisitLogin>& lo
     if (decision.kind == Kind::kChallenge) {
         client.post(id, VisitStep::kChallenge, decision.bytes);
     } else if (decision.kind != Kind::kAccept) {
-        reject(client, id, !credentials.empty());
+        reject();
     } else if (decision.bytes.size() > VisitTickets::kPrincipalMax) {
         const std::string text = "the principal has more than " +
                                  std::to_string(VisitTickets::kPrincipalMax) +
                                  " bytes: give it a shorter name in the members' `credentials-file`";
         client.post(id, VisitStep::kRejected, std::as_bytes(std::span(text)));
     } else {
-        client.post(id, VisitStep::kTicket, tickets_.issue({true, decision.bytes}, client.peer()));
-    }
-}
-
-void VisitServer::reject(VisitClient& client, std::int64_t request_id, bool has_credentials) {
-    switch (has_credentials ? OpenReplays::kOff : tickets_.open_replays()) {
-        case OpenReplays::kUndecided: return;  // The visitor tries again.
-        case OpenReplays::kOn:
-            return client.post(request_id, VisitStep::kTicket, tickets_.issue({}, client.peer()));
-        case OpenReplays::kOff:
-            return client.post(
-                request_id, VisitStep::kRejected, std::as_bytes(std::span(login_advice(has_credentials))));
+        client.post(
+            id, VisitStep::kTicket, tickets_.issue(decision.bytes, client.login.pass(), client.peer()));
     }
 }
 

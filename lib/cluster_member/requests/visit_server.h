@@ -41,10 +41,10 @@ class VisitServer {
     VisitServer& operator=(const VisitServer&) = delete;
 
     /// leader: who leads as far as this member knows, or raft::kNobody.
-    int poll(Instant now, raft::MemberId leader, OpenReplays open_replays);
+    int poll(Instant now, raft::MemberId leader);
 
     [[nodiscard]] const VisitTickets& tickets() const { return tickets_; }
-    void revoke_tickets() { tickets_.revoke_all(); }
+    [[nodiscard]] VisitTickets& tickets() { return tickets_; }
     [[nodiscard]] std::size_t clients() const { return clients_.size(); }
     [[nodiscard]] bool is_open() const { return requests_.is_open(); }
     [[nodiscard]] const std::optional<Error>& error() const { return requests_.error(); }
@@ -72,7 +72,6 @@ class VisitServer {
     void make_room(bool is_bulk);
     void serve(const std::shared_ptr<VisitClient>& client, const sbe::Decoder<VisitRequest>& request);
     void log_in(VisitClient& client, const sbe::Decoder<VisitLogin>& login);
-    void reject(VisitClient& client, std::int64_t request_id, bool has_credentials);
 
     VisitClient::Host host_;
     const Handler handler_;

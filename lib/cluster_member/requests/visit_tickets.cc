@@ -1,4 +1,3 @@
-// A ticket is its code, one byte that says whether the holder has logged in, and the principal.
 #include "cluster_member/requests/visit_tickets.h"
 
 #include <algorithm>
@@ -8,6 +7,8 @@
 
 namespace fulmar::cluster {
 namespace {
+
+static_assert(kTicketMarkAt == kMacBytes);
 
 Secret ticket_secret(const Secret& draw) {
     constexpr std::string_view kPurpose = "fulmar visit tickets";
@@ -31,27 +32,27 @@ void VisitTickets::revoke_all() {
     key_ = ShortMacKey(secret_);
 }
 
-std::vector<std::byte> VisitTickets::issue(const Holder& holder, std::string_view peer) const {
-    FULMAR_ASSERT(holder.principal.size() <= kPrincipalMax, "the principal fits into a ticket");
-    std::vector<std::byte> ticket(kMacBytes + 1 + holder.principal.size());
-    const std::span<std::byte> content = std::span(ticket).subspan(kMacBytes);
-    content[0] = static_cast<std::byte>(holder.is_logged_in);
-    std::ranges::copy(holder.principal, content.begin() + 1);
-    key_.sign(signed_bytes(content, peer), std::span(ticket).first<kMacBytes>());
+std::vector<std::byte> VisitTickets::issue(
+    std::span<const std::byte> principal, std::int64_t feed_pass, std::string_view peer) const {
+    FULMAR_ASSERT(principal.size() <= kPrincipalMax, "the principal fits into a ticket");
+    std::vector<std::byte> ticket(kTicketPrincipalAt);
+    ticket[kTicketMarkAt] = kTicketMark;
+    base::store_le(ticket.data(), kTicketPassAt, feed_pass);
+    ticket.append_range(principal);
+    key_.sign(signed_bytes(std::span(ticket).subspan(kMacBytes), peer), std::span(ticket).first<kMacBytes>());
     return ticket;
 }
 
-std::optional<VisitTickets::Holder> VisitTickets::check(
+std::optional<std::span<const std::byte>> VisitTickets::check(
     std::span<const std::byte> ticket, std::string_view peer) const {
-    if (!are_needed_) {
-        return Holder{.is_logged_in = true};
+    if (!are_needed_ && !is_closed_) {
+        return std::span<const std::byte>();
     }
-    if (ticket.size() <= kMacBytes || ticket.size() > kVisitTicketMax ||
+    if (is_closed_ || ticket.size() < kTicketPrincipalAt || ticket.size() > kVisitTicketMax ||
         !key_.is_signed(signed_bytes(ticket.subspan(kMacBytes), peer), ticket.first<kMacBytes>())) {
         return std::nullopt;
     }
-    const Holder holder{ticket[kMacBytes] != std::byte{0}, ticket.subspan(kMacBytes + 1)};
-    return holder.is_logged_in || open_ == OpenReplays::kOn ? std::optional(holder) : std::nullopt;
+    return ticket.subspan(kTicketPrincipalAt);
 }
 
 }  // namespace fulmar::cluster

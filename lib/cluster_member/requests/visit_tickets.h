@@ -16,48 +16,36 @@
 
 #include "cluster/mac.h"
 #include "cluster/visit_schema.h"
+#include "cluster/visit_ticket.h"
 
 namespace fulmar::cluster {
 
-/// Whether programs without credentials may replay the log and find places in it.
-enum class OpenReplays : std::uint8_t {
-    kUndecided,  ///< The default depends on the log, and the member has not read enough of it yet.
-    kOff,
-    kOn,
-};
-
 class VisitTickets {
   public:
-    static constexpr std::size_t kPrincipalMax = kVisitTicketMax - kMacBytes - 1;
-
-    struct Holder {
-        bool is_logged_in = false;
-        std::span<const std::byte> principal{};
-    };
+    static constexpr std::size_t kPrincipalMax = kVisitTicketMax - kTicketPrincipalAt;
 
     /// are_needed: the member has an authenticator.  draw: the member's secret randomness.
     VisitTickets(bool are_needed, const Secret& draw);
 
     /// The principal has at most kPrincipalMax bytes.
-    [[nodiscard]] std::vector<std::byte> issue(const Holder& holder, std::string_view peer) const;
-    /// Returns who shows this ticket, or nothing if they have to log in. The principal lies in `ticket`.
-    [[nodiscard]] std::optional<Holder> check(std::span<const std::byte> ticket, std::string_view peer) const;
-    /// Whether the ticket is of somebody who has logged in, or nobody has to.
-    [[nodiscard]] bool is_logged_in(std::span<const std::byte> ticket, std::string_view peer) const {
-        return check(ticket, peer).value_or(Holder{}).is_logged_in;
-    }
+    [[nodiscard]] std::vector<std::byte> issue(
+        std::span<const std::byte> principal, std::int64_t feed_pass, std::string_view peer) const;
+    /// Returns the principal, which lies in `ticket`, or nothing if the visitor has to log in.
+    [[nodiscard]] std::optional<std::span<const std::byte>> check(
+        std::span<const std::byte> ticket, std::string_view peer) const;
 
     /// Every holder has to log in again.
     void revoke_all();
 
-    void set_open_replays(OpenReplays open) { open_ = open; }
-    [[nodiscard]] OpenReplays open_replays() const { return open_; }
+    /// A member that lacks its cluster's logins admits nobody.
+    void set_closed(bool is_closed) { is_closed_ = is_closed; }
+    [[nodiscard]] bool is_closed() const { return is_closed_; }
 
   private:
     const bool are_needed_;
     Secret secret_;
     ShortMacKey key_;
-    OpenReplays open_ = OpenReplays::kUndecided;
+    bool is_closed_ = false;
 };
 
 }  // namespace fulmar::cluster

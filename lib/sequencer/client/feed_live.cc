@@ -22,8 +22,10 @@ constexpr std::string_view kBuffer = "4m";
 constexpr std::string_view kWindow = "2m";
 
 /// The channel of the live subscription. It keeps the reader's own parameters, such as rcv-wnd.
-std::string live_channel(config::ChannelUri own, bool has_large_window) {
-    if (connecting::call_tag_of(own) != 0) {
+std::string live_channel(config::ChannelUri own, bool has_large_window, std::int64_t pass) {
+    if (pass != 0) {
+        own.set("gtag", std::to_string(pass));
+    } else if (connecting::call_tag_of(own) != 0) {
         own.erase("gtag");
     }
     own.erase("endpoint");
@@ -69,12 +71,7 @@ std::vector<std::string> endpoints_of(const std::vector<FeedLive::Feed>& feeds) 
 
 FeedLive::FeedLive(
     Client& client, const config::ChannelUri& own, const std::vector<Feed>& feeds, std::size_t first)
-    : client_(client),
-      own_(own),
-      spy_(client, endpoints_of(feeds)),
-      channel_(live_channel(own, true)),
-      small_channel_(live_channel(own, false)),
-      first_(first % feeds.size()) {
+    : client_(client), own_(own), spy_(client, endpoints_of(feeds)), first_(first % feeds.size()) {
     for (const Feed& feed : feeds) {
         add(feed);
     }
@@ -194,6 +191,12 @@ void FeedLive::single_out(std::int32_t spared, std::int32_t preferred) {
     }
 }
 
+void FeedLive::set_pass(std::optional<std::int64_t> pass) {
+    if (std::exchange(pass_, pass) != pass) {
+        close_network();
+    }
+}
+
 void FeedLive::poll(Instant now, std::int64_t next) {
     spy_.poll(now);
     if (const Image* image = spy_.image(); image == nullptr) {
@@ -207,15 +210,17 @@ void FeedLive::poll(Instant now, std::int64_t next) {
         return close_network();
     }
     if (subscription_ == nullptr) {
-        if (now < retry_at_) {
+        if (now < retry_at_ || !pass_) {
             return;
         }
         Status status =
-            subscription_.is_asked() ? Done{} : subscription_.ask(client_, channel_, kFeedStreamId);
+            subscription_.is_asked()
+                ? Done{}
+                : subscription_.ask(client_, live_channel(own_, has_large_window_, *pass_), kFeedStreamId);
         status = status ? subscription_.look() : status;
-        if (!status && channel_ != small_channel_) {
+        if (!status && has_large_window_) {
             // The system may not allow socket buffers of that size.
-            channel_ = small_channel_;
+            has_large_window_ = false;
         } else if (!status) {
             driver_error_ = status.error().message;
             retry_at_ = now + kDriverRetry;

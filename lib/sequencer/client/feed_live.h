@@ -10,6 +10,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -36,6 +37,8 @@ class FeedLive {
 
     /// Replaces the feeds after a change of the membership. `feeds` must not be empty.
     void set_feeds(const std::vector<Feed>& feeds);
+    /// Shows this pass to the members, or none if it is 0. While it is unknown, only a spy is opened.
+    void set_pass(std::optional<std::int64_t> pass);
     /// Opens any missing subscription or destination. next: the position that the reader has reached.
     void poll(Instant now, std::int64_t next);
     /// The merged image. It is null until a feed has arrived.
@@ -107,8 +110,8 @@ class FeedLive {
     const config::ChannelUri own_;
     FeedSpy spy_;
     bool is_spying_ = false;
-    std::string channel_;
-    const std::string small_channel_;  ///< channel_ with the driver's default receiver window
+    std::optional<std::int64_t> pass_ = 0;
+    bool has_large_window_ = true;
     client::Requested<Subscription> subscription_;
     std::vector<Destination> destinations_;
     std::size_t first_;  // index of the first member that is used; the others follow it

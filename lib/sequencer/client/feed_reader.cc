@@ -95,6 +95,7 @@ Status FeedReader::make_streams(const std::string& listed) {
     live_ = std::make_unique<FeedLive>(client_, own, feeds, seed_);
     replay_ = std::make_unique<FeedReplay>(client_, own, std::move(ingress), seed_++);
     replay_->log_in_with(visitor_);
+    live_->set_pass(replay_->feed_pass());
     return Done{};
 }
 
@@ -118,6 +119,7 @@ int FeedReader::poll(Instant now, const Handler& handler, int messages_max) {
         if (const auto elapsed = replay_->poll(now)) [[unlikely]] {
             timing_.on_replay_started(*elapsed);
         }
+        live_->set_pass(replay_->feed_pass());
     }
     is_refused_ = false;
 

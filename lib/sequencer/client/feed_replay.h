@@ -40,6 +40,8 @@ class FeedReplay {
     void prefer(std::int32_t member) { preferred_ = member; }
     /// Why the members refuse this reader, or empty.
     [[nodiscard]] std::string_view refusal() const { return login_ ? login_->refusal() : std::string_view(); }
+    /// See ReplayLogin::pass().
+    [[nodiscard]] std::optional<std::int64_t> feed_pass() const { return login_ ? login_->pass() : 0; }
 
     /// Advances the request. If the replay has started in this call, returns the time since the request was
     /// sent.

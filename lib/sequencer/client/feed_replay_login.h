@@ -1,8 +1,9 @@
-/// Gets a feed reader the login tickets that it needs to request replays from members with an authenticator.
+/// Gets a feed reader the login tickets that it needs for replays and feeds of members with an authenticator.
 ///
 /// A member ignores a replay request that has no valid ticket. So while the reader waits for a replay, this
 /// class sends each member a VisitHello. The member then issues a ticket, or rejects the credentials. A
-/// member's restart makes its tickets invalid, and the reader gets a new one in the same way.
+/// member's restart makes its tickets invalid, and the reader gets a new one in the same way. A reader with
+/// credentials also asks until a ticket has a feed pass.
 /// threads: the reader's thread. This class does not poll the Visitor that it is given.
 #pragma once
 
@@ -14,6 +15,7 @@
 #include <string>
 #include <vector>
 
+#include "cluster/visit_ticket.h"
 #include "cluster_client/ingress.h"
 #include "cluster_client/visitor.h"
 #include "sequencer/client/feed_timing.h"
@@ -36,12 +38,15 @@ class ReplayLogin {
     /// is_waiting: a replay is requested and has not started. Returns true if a ticket may have arrived.
     bool poll(Instant now, bool is_waiting) {
         waiting_since_ = is_waiting ? std::optional(waiting_since_.value_or(now)) : std::nullopt;
-        if (is_waiting) {
+        if (is_waiting || lacks_pass()) {
             members_.resize(ingress_.members().size());
         }
         bool is_greeted = false;
         for (std::size_t index = 0; index < members_.size(); ++index) {
             is_greeted = greet(index, now) || is_greeted;
+        }
+        if (has_credentials()) {
+            choose_pass();
         }
         if (waiting_since_ && now - *waiting_since_ > kRefusedAfter) {
             look_for_refusal();
@@ -50,6 +55,11 @@ class ReplayLogin {
     }
     [[nodiscard]] std::span<const std::byte> ticket(std::size_t index) const {
         return visitor_.ticket(ingress_.members()[index]->id);
+    }
+    /// Returns the pass for the feeds, which is 0 if they need none. It is unknown until a member has
+    /// answered.
+    [[nodiscard]] std::optional<std::int64_t> pass() const {
+        return has_credentials() && !has_heard_ ? std::nullopt : std::optional(pass_);
     }
     /// Why no member will replay its log to this reader, or empty.
     [[nodiscard]] const std::string& refusal() const { return refusal_; }
@@ -60,12 +70,15 @@ class ReplayLogin {
     static constexpr Duration kGreetWithoutCredentialsAfter = FeedTiming::kRoundTripMax;
     static constexpr Duration kGreetAgainAfter = milliseconds(100);
     static constexpr Duration kGreetAfterFault = milliseconds(500);
-    /// A rejection counts only after this long, because under `open-replays` a replay starts despite it.
+    /// Members may get their logins while the reader runs.
+    static constexpr Duration kGreetForPassAfter = seconds(1);
+    /// A rejection counts only after this long, because a member that has the login may not be connected yet.
     static constexpr Duration kRefusedAfter = FeedTiming::kRoundTripMax * 2;
 
     struct Member {
         cluster_client::VisitId hello = 0;
         Instant greet_at{};
+        Instant greet_for_pass_at{};
         std::string rejection{};
     };
 
@@ -75,28 +88,50 @@ class ReplayLogin {
             const auto result = visitor_.take(member.hello);
             if (result) {
                 const bool is_rejected = result->fault == cluster::VisitFault::kNotLoggedIn;
-                member = {0, now + (result->is_ok() ? kGreetAgainAfter : kGreetAfterFault),
-                    is_rejected ? result->text : ""};
+                const Duration usual = result->is_ok() ? kGreetAgainAfter : kGreetAfterFault;
+                member = {0, now + usual, now + kGreetForPassAfter, is_rejected ? result->text : ""};
+                has_heard_ = true;
             }
             return result && result->is_ok();
         }
         const cluster_client::IngressMember& ingress = *ingress_.members()[index];
         if (!waiting_since_) {
             member.rejection.clear();
-        } else if (now >= member.greet_at && now - *waiting_since_ >= delay(index) &&
-                   ingress.is_connected()) {
+        }
+        const bool is_due = waiting_since_ && now >= member.greet_at && now - *waiting_since_ >= delay(index);
+        if ((is_due || (lacks_pass() && now >= member.greet_for_pass_at)) && ingress.is_connected()) {
             member.hello = visitor_.ask(
                 cluster_client::VisitTarget::member(ingress.id), cluster_client::hello_request());
         }
         return false;
     }
 
-    [[nodiscard]] Duration delay(std::size_t index) const {
+    [[nodiscard]] bool has_credentials() const {
         const CredentialsSupplier& credentials = visitor_.options().credentials;
+        return credentials.initial || credentials.on_challenge;
+    }
+    [[nodiscard]] bool lacks_pass() const { return pass_ == 0 && has_credentials(); }
+
+    /// Another pass costs a new subscription, so the present one stays while any ticket has it.
+    void choose_pass() {
+        std::int64_t other = pass_;
+        for (std::size_t index = 0; index < members_.size(); ++index) {
+            if (const std::int64_t pass = cluster::feed_pass_in(ticket(index)); pass != 0) {
+                if (pass == pass_) {
+                    return;
+                }
+                other = pass;
+            }
+        }
+        pass_ = other;
+        has_heard_ = has_heard_ || pass_ != 0;
+    }
+
+    [[nodiscard]] Duration delay(std::size_t index) const {
         if (!ticket(index).empty()) {
             return FeedTiming::kResendInterval;
         }
-        return credentials.initial || credentials.on_challenge ? Duration{} : kGreetWithoutCredentialsAfter;
+        return has_credentials() ? Duration{} : kGreetWithoutCredentialsAfter;
     }
 
     /// Sets refusal_ if all connected members have rejected the reader.
@@ -119,6 +154,8 @@ class ReplayLogin {
     std::vector<Member> members_;
     std::optional<Instant> waiting_since_;
     std::string refusal_;
+    std::int64_t pass_ = 0;
+    bool has_heard_ = false;
 };
 
 }  // namespace fulmar::sequencer

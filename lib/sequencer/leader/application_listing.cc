@@ -63,9 +63,6 @@ bool list_applications(cluster::Visit& visit, const cluster::LayerPorts& ports, 
     if (!request) {
         return false;
     }
-    if (!visit.require_login()) {
-        return true;
-    }
     const cluster::HistoryId history{request->get<"historyHigh">(), request->get<"historyLow">()};
     if (!ports.leadership.is_ours) {
         visit.refuse(cluster::VisitFault::kNotLeader, "only the leader lists the applications");

@@ -38,15 +38,8 @@ void FeedReplays::on_request(
     if (is_known || replays_.size() == kReplaysMax || log_.is_cutting()) {
         return;
     }
-    const bool is_logged_in = tickets_.is_logged_in(ticket, peer);
-    if (!is_logged_in && !are_open()) {
-        // Newer readers put at least one byte after the request, and their visitors tell them the reason.
-        if (ticket.empty() && tickets_.open_replays() == cluster::OpenReplays::kOff) {
-            report(
-                "a reader of an older version asks for a replay, and cannot log in for it: upgrade that program, "
-                "or set `open-replays = true`");
-        }
-        return;
+    if (!tickets_.check(ticket, peer)) {
+        return;  // The reader's visitor tells it the reason.
     }
     const std::int64_t position = std::max(request.get<"position">(), log_.begin_position());
     const std::string_view address = reader_address(request.data<"channel">());
@@ -66,7 +59,7 @@ void FeedReplays::on_request(
     if (!opened) {
         return report("a reader of the feed cannot be reached: " + opened.error().message);
     }
-    replays_.push_back({session_id, is_logged_in, std::string(peer), std::move(replay)});
+    replays_.push_back({session_id, std::string(peer), std::move(replay)});
 }
 
 void FeedReplays::on_stop(const sbe::Decoder<ReplayStop>& stop, std::string_view peer) {
@@ -82,12 +75,9 @@ int FeedReplays::poll(Instant now, std::int64_t commit) {
     committed_->position.store(std::min(commit, log_.written()), std::memory_order_release);
     int work = 0;
     for (const Replay& replay : replays_) {
-        if (log_.is_cutting()) {
-            replay.replay->stop();  // The data that it has read ahead may be cut off.
-        }
-        if (!replay.is_logged_in && !are_open()) {
-            replay.replay
-                ->stop();  // It began before the member had applied the first entries of a new cluster.
+        // A cut may take the data that it has read ahead.
+        if (log_.is_cutting() || tickets_.is_closed()) {
+            replay.replay->stop();
         }
         work += replay.replay->poll(now);
     }

@@ -4,8 +4,8 @@
 /// If this member has purged the requested position, the replay starts at the beginning of its log. The
 /// reader sees the gap and asks another member.
 ///
-/// If the members require logins, a request must carry a login ticket, unless `open-replays` is set. The
-/// member ignores a request without one (see client/feed_replay_login.h).
+/// If the members require logins, a request must carry a login ticket. The member ignores a request without
+/// one (see client/feed_replay_login.h).
 /// threads: the member's thread.
 /// errors: they go to on_error.
 /// bounds: kReplaysMax replays. A further request gets no answer, and the reader asks another member.
@@ -48,12 +48,10 @@ class FeedReplays {
   private:
     struct Replay {
         std::int32_t session_id = 0;
-        bool is_logged_in = false;
         std::string peer;
         std::unique_ptr<cluster::LogReplay> replay;
     };
 
-    [[nodiscard]] bool are_open() const { return tickets_.open_replays() == cluster::OpenReplays::kOn; }
     void report(const std::string& what) const;
 
     const cluster::MemberOptions& options_;

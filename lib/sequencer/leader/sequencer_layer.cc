@@ -12,6 +12,7 @@
 #include "cluster_member/health/health_watch.h"
 #include "cluster_member/operators/operator_handler.h"
 #include "cluster_member/snapshot_keeper.h"
+#include "layout/link_counters.h"
 #include "sequencer/leader/application_listing.h"
 #include "sequencer/leader/control/control_requests.h"
 #include "sequencer/leader/control/operator_commands.h"
@@ -228,6 +229,11 @@ class SequencerLayer final : public OrderLayer {
             retention_handler_.retention().view().alarms, std::back_inserter(all), &RetentionAlarm::trouble);
         std::ranges::copy(monitor_.troubles(), std::back_inserter(all));
         std::ranges::move(leader_.troubles(), std::back_inserter(all));
+        if (leads() && member_.options.authenticator != nullptr &&
+            member_.options.link_mode != layout::LinkMode::kRequire &&
+            member_.state.history().level < cluster::Level::kCautions) {
+            all.push_back({health::Kind::kFeedOpen});
+        }
         return all;
     }
 

@@ -61,16 +61,20 @@ struct Fault {
         return callback == other.callback && timer == other.timer &&
                (index == other.index || is_survived() || callback == Callback::kLive);
     }
-    /// A sentence without its subject, such as `throws at index 7 in on_message (no price)`.
+    /// A sentence without its subject, such as `throws at index 7 in on_message (no price)`. An exception may
+    /// quote a request, so this is only for operators.
     [[nodiscard]] std::string sentence() const {
+        return bare_sentence() + (failure == Failure::kThrows && !text.empty() ? " (" + text + ")" : "");
+    }
+    /// The same without the exception's text, for refusals and the log.
+    [[nodiscard]] std::string bare_sentence() const {
         const std::string verb = failure == Failure::kThrows     ? "throws"
                                  : failure == Failure::kDies     ? "dies"
                                  : failure == Failure::kExhausts ? "runs out of memory"
                                                                  : "hangs";
         return verb + (index == 0 ? " at its start" : " at index " + std::to_string(index)) + " in " +
                std::string(name_of(callback)) +
-               (callback == Callback::kTimer ? " for timer " + std::to_string(timer) : "") +
-               (failure == Failure::kThrows && !text.empty() ? " (" + text + ")" : "");
+               (callback == Callback::kTimer ? " for timer " + std::to_string(timer) : "");
     }
     bool operator==(const Fault&) const = default;
 };

@@ -373,7 +373,8 @@ void Retention::record(
         replica.is_new = replica.is_new && !is_logged;
     } else if (said.is_stub && !said.failure.empty() && use->unusable.empty() &&
                std::ranges::count(application.snapshots, said.version, &KeptSnapshot::version) == 0) {
-        append(unusable_entry(host_.stamp(), application.id, said.version, said.failure));
+        // The replica's own reason may have an exception's text.
+        append(unusable_entry(host_.stamp(), application.id, said.version, "its snapshots seem to be stubs"));
     }
 }
 

@@ -166,9 +166,10 @@ class AlarmFinder {
         for (const VersionUse& use : application.versions) {
             if (!use.unusable.empty() && inputs_.is_recent(use.seen_ns)) {
                 is_stub = true;
+                const std::string_view told = facts_.asks.failure_of(application.id);
                 raise(Trouble{Kind::kSnapshotsUnusable, application.name}
                           .with("version", use.version)
-                          .with("reason", use.unusable));
+                          .with("reason", told.empty() ? use.unusable : told));
             }
         }
         if (inputs_.is_disputed(application)) {

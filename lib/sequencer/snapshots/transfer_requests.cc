@@ -99,11 +99,9 @@ void on_transfer(cluster::Visit& /*visit*/, const TransferContext& /*desk*/,
 }  // namespace
 
 void answer_transfer(cluster::Visit& visit, const TransferContext& context) {
-    if (visit.require_login()) {
-        // A request that cannot be decoded stays untouched, and the visitor is told kUnknown.
-        (void)sbe::dispatch<TransferMessages>(
-            visit.request(), [&](const auto& request) { on_transfer(visit, context, request); });
-    }
+    // A request that cannot be decoded stays untouched, and the visitor is told kUnknown.
+    (void)sbe::dispatch<TransferMessages>(
+        visit.request(), [&](const auto& request) { on_transfer(visit, context, request); });
 }
 
 }  // namespace fulmar::sequencer

@@ -40,6 +40,7 @@ drivers::NodeOptions member_options(const Run& run, int id) {
     node.driver.ports = {memif(run, true, fmt::format("client-{}", id), member_host(id))};
     node.member.id = id;
     node.member.may_found = true;
+    node.allows_anonymous = true;
     node.member.log_mtu = run.settings.mtu;
     node.member.durability = static_cast<raft::Durability>(
         std::ranges::find(raft::kDurabilityNames, run.settings.durability) - raft::kDurabilityNames.begin());

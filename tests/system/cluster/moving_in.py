@@ -261,6 +261,23 @@ class Logins(SystemTest):
         self.await_trouble(cluster.leader(besides=first, seconds=30), True)
         self.log_in('admin').await_line('logged in')
 
+    def test_a_member_without_the_setting_never_leads_beside_one_that_has_it(self):
+        cluster = self.serving(3)
+        _, strict, lax = cluster.members
+        cluster.kill_pairs()
+        cluster.start_pairs(lax, authenticator='file', **{'election-timeout': '300ms'})  # It wins the election.
+        cluster.start_pairs(strict)
+        await_that(lambda: 'stricter than this member in authenticator' in lax.output(), 'its report')
+        await_that(lambda: cluster.leads_now() is strict, 'the strict leader', 30)
+        self.assert_rejected(self.log_in('nobody', 'wrong'), 'were not accepted')
+
+    def test_a_backup_needs_a_login_beside_the_authenticator(self):
+        cluster = self.serving(1)
+        for words in ['backup', 'run', f'{self.scratch}/backup', '--once'], ['backup', 'retire', 'any'], ['cluster', 'status']:
+            refused = run([FULMAR, *words, '--members', cluster.ingress(), '--dir', cluster.driver.dir])
+            self.assertIn('"Tools of a Java cluster log in"', refused.output())
+            self.assertNotEqual(refused.returncode, 0)
+
     def test_unanswered_challenges_keep_nobody_out(self):
         cluster = self.serving(1)
         flood = stand_in('flood', cluster.driver.dir, cluster.members[0].address, f'127.0.0.1:{udp_port()}', 300)

@@ -117,7 +117,7 @@ class Parking(BookTest):
         self.told('throws', why)
         self.assertNotIn('away', self.troubles())
         self.assertIn('it is parked', self.tool('snapshot', 'book').stderr)
-        self.assertEqual(self.desk.ask(1), f'refused: book, which is parked because it {why}, is away')
+        self.assertEqual(self.desk.ask(1), f'refused: book, which is parked because it {why.partition(" (")[0]}, is away')
         self.shows(why, 'top', '--once', '--json')
         self.shows(f'fault="throws at index {self.desk.index(odd)} in on_message"}} 1', 'metrics')
         self.live('corrected', '--build', 'next')

@@ -73,9 +73,9 @@ class RawClient:
         """Returns the answer's step and bytes."""
         return self._ask(message(VISITS, 1, 'QqB', 1, 1, 0, data=[self.endpoint.encode(), ticket, request]))
 
-    def log_in(self):
+    def log_in(self, credentials=LOGIN):
         """Returns a visitor's ticket."""
-        return self._ask(message(VISITS, 3, 'QqBB', 1, 1, 0, 0, data=[self.endpoint.encode(), LOGIN]))[1]
+        return self._ask(message(VISITS, 3, 'QqBB', 1, 1, 0, 0, data=[self.endpoint.encode(), credentials]))[1]
 
     def _ask(self, envelope):
         self.send(envelope)

@@ -196,7 +196,7 @@ class Rig {
 
   public:
     drivers::MemoryDisk disk;
-    ServerOptions options;
+    ServerOptions options{.allows_anonymous = true};
     std::vector<std::string> server_errors;
     std::vector<ArchiveError> errors;
     std::vector<RecordingSignalEvent> signals;

@@ -89,7 +89,7 @@ class FaultJudge {
     }
     void stop_for(const Fault& fault) {
         stop((verdict_.summary.parked > 0 ? "is parked because it " : "") +
-             (fault ? fault.sentence() : "throws at index " + std::to_string(fault.index)));
+             (fault ? fault.bare_sentence() : "throws at index " + std::to_string(fault.index)));
     }
 
     void add_hang(const ReplicaHeartbeat& replica) {
@@ -166,8 +166,8 @@ class FaultJudge {
         const bool has_fallen_back = application_.withdrawn_at > fault.index;
         verdict_.summary.unloadable = std::max<std::uint64_t>(fault.index, 1);
         health::Trouble& trouble = add(health::Kind::kCannotLoad, fault);
-        verdict_.summary.sentence = "cannot load its snapshot at index " + std::to_string(fault.index) +
-                                    " (" +
+        const std::string bare = "cannot load its snapshot at index " + std::to_string(fault.index);
+        verdict_.summary.sentence = bare + " (" +
                                     (fault.failure == Failure::kDies          ? "it dies in load_snapshot"
                                         : fault.failure == Failure::kExhausts ? "it runs out of memory"
                                                                               : fault.text) +
@@ -179,7 +179,7 @@ class FaultJudge {
             .when("spare", is_spare && !has_fallen_back)
             .when("second", is_spare && has_fallen_back);
         if (!has_other) {
-            stop(verdict_.summary.sentence);
+            stop(bare);
         }
     }
 

@@ -95,8 +95,9 @@ std::optional<Status> SwitchHandler::advance_switch(const ClaimedApplication& ap
         return is_plan ? planned(SwitchWay::kAlreadyActive) : Status(Done{});
     }
     if (command.hand_over != 0) {
-        return fail(ErrorCode::kGeneric, "the hand-over is cancelled, and version " + std::to_string(from) +
-                                             " stays active: " + memory.failure.text);
+        return fail(ErrorCode::kGeneric,
+            "the hand-over is cancelled, and version " + std::to_string(from) + " stays active: " +
+                (memory.failure.for_operator.empty() ? memory.failure.text : memory.failure.for_operator));
     }
     const Result<RuleChange> way = find_way(application, command);
     if (has_halt && (!way || way->kind == ChangeKind::kBegun)) {

@@ -158,12 +158,14 @@ void SwitchHandler::remember(const ClaimedApplication& application, const Replic
         judge_late_vote(application, heartbeat.replica, *build.vote);
     }
     if (open != nullptr && build.failed_hand_over == open->logged_at && memory.failure.text.empty()) {
-        memory.failure = {
-            "replica " + quote(heartbeat.replica) + " has failed: " + base::printable(build.failure)};
+        const std::string text = "replica " + quote(heartbeat.replica) + " has failed";
+        memory.failure = {.text = text, .for_operator = text + ": " + base::printable(build.failure)};
     }
     if (application.rules.hands_over_to(build.versions) && build.fault && !build.fault.is_survived() &&
         memory.failure.text.empty()) {
-        memory.failure = {"replica " + quote(heartbeat.replica) + " " + build.fault.sentence()};
+        const std::string who = "replica " + quote(heartbeat.replica) + " ";
+        memory.failure = {
+            .text = who + build.fault.bare_sentence(), .for_operator = who + build.fault.sentence()};
     }
     // A replica that diverges and then throws in its replay is never live, so the log learns of neither.
     if (heartbeat.version == application.active_version() && heartbeat.diverged_at != 0 && build.fault &&

@@ -87,6 +87,7 @@ class SwitchHandler {
     struct Cancellation {
         std::string text{};
         bool is_by_new_leader = false;
+        std::string for_operator{};  ///< It may have an exception's text, which the log must not get.
     };
 
     /// What this leader knows of an application beyond the log.
