@@ -3,11 +3,13 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/bytes.h"
 #include "base/plant.h"
 #include "cluster/session_details.h"
 #include "cluster_member/peers.h"
 #include "cluster_member/tenants.h"
 #include "config/aliases.h"
+#include "layout/link_counters.h"
 
 namespace fulmar::cluster {
 namespace {
@@ -31,6 +33,8 @@ constexpr Duration kUnreachedHoldsFor = milliseconds(500);
 constexpr std::size_t kFloodRank = 16;
 constexpr std::size_t kQueuedCredentialsMax = 4096;
 constexpr std::int32_t kMajorShift = 16;
+/// The first step between two ids has up to 39 bits. It has 32 after 160 million sessions.
+constexpr int kSessionStepShift = 24;
 constexpr std::size_t kPrincipalMax = 4096;
 constexpr std::size_t kChannelMax = 4096;
 /// Replicas and operators share so many sessions beyond `max-sessions`.
@@ -257,11 +261,23 @@ bool ClientConnects::refuse_if_full(Pending& pending, const Leadership& leadersh
     return is_full;
 }
 
+/// On plain links only its id protects a session, so a stranger must not guess it. Ids must grow, and a step
+/// that shrinks with the rest of their range never exhausts them.
+SessionId ClientConnects::choose_id() const {
+    if (options_.authenticator == nullptr || options_.link_mode == layout::LinkMode::kRequire) {
+        return next_session_id_;
+    }
+    const auto step_max = static_cast<std::uint64_t>(INT64_MAX - next_session_id_) >> kSessionStepShift;
+    const MacKey::Code code = draws_.sign(std::as_bytes(std::span(&next_session_id_, 1)));
+    return next_session_id_ +
+           static_cast<SessionId>(base::load_le<std::uint64_t>(code.data(), 0) % (step_max + 1));
+}
+
 /// Into the log, from where take_opened has it.
 bool ClientConnects::open(Pending& pending) {
     FULMAR_SIM_ASSERT(pending.state == State::kAuthenticated && pending.role_refusal.empty(),
         "only an accepted client gets a session");
-    const SessionId id = next_session_id_;
+    const SessionId id = choose_id();
     const bool was_taken = log_.append<SessionOpenEvent>([&](auto& event) {
         event.template set<"correlationId">(pending.correlation_id)
             .template set<"clusterSessionId">(id)
@@ -270,7 +286,7 @@ bool ClientConnects::open(Pending& pending) {
         event.template data<"encodedPrincipal">(pending.principal);
     });
     if (was_taken) {
-        ++next_session_id_;
+        next_session_id_ = id + 1;
         ++sessions_;
         pending.session_id = id;
         pending.state = State::kLogged;

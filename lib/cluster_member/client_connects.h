@@ -44,8 +44,10 @@ class ClientConnects {
     static constexpr std::size_t kQueuedMax = 4096;
     static constexpr std::size_t kReservedPlaces = 64;
 
-    ClientConnects(const MemberOptions& options, EgressStreams& streams, LogAppender& log)
-        : options_(options), streams_(streams), log_(log) {}
+    /// draw: the member's secret randomness.
+    ClientConnects(
+        const MemberOptions& options, EgressStreams& streams, LogAppender& log, const Secret& draw = {})
+        : options_(options), streams_(streams), log_(log), draws_(draw) {}
 
     /// source: it names the image that has brought the request.
     void on_request(const sbe::Decoder<SessionConnectRequest>& request, std::int64_t source,
@@ -120,10 +122,12 @@ class ClientConnects {
     [[nodiscard]] bool refuse_if_full(Pending& pending, const Leadership& leadership);
     void answer(Pending& pending, const Leadership& leadership, EventCode code, const std::string& detail);
     [[nodiscard]] bool open(Pending& pending);
+    [[nodiscard]] SessionId choose_id() const;
 
     const MemberOptions& options_;
     EgressStreams& streams_;
     LogAppender& log_;
+    const MacKey draws_;
     std::vector<std::unique_ptr<Pending>> pending_;
     std::deque<std::unique_ptr<Pending>> queued_;
     std::string_view refusal_;

@@ -7,14 +7,14 @@
 
 namespace fulmar::cluster {
 
-ClientService::ClientService(const Parts& parts)
+ClientService::ClientService(const Parts& parts, const Secret& draw)
     : options_(parts.options),
       node_(parts.node),
       state_(parts.state),
       appender_(parts.appender),
       health_(parts.health),
       streams_(options_, parts.client),
-      connects_(options_, streams_, appender_),
+      connects_(options_, streams_, appender_, draw),
       sessions_(options_, streams_, appender_),
       ingress_(options_, parts.client, connects_, sessions_, appender_, reads_) {
     connects_.set_tenant_check([this](const std::string& tenant, std::size_t opening) {

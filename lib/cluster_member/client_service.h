@@ -28,7 +28,8 @@ class ClientService {
         LogAppender& appender;
         HealthWatch& health;
     };
-    explicit ClientService(const Parts& parts);
+    /// draw: the member's secret randomness.
+    ClientService(const Parts& parts, const Secret& draw);
 
     [[nodiscard]] const Leadership& leadership() const { return leadership_; }
     void set_leadership(const Leadership& leadership, Instant now) {

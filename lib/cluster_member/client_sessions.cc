@@ -406,8 +406,18 @@ void ClientSessions::discount_pause(Duration pause, Instant now) {
 }
 
 void ClientSessions::check(Session& session, Instant now) {
+    if (now >= session.closes_at) {
+        session.closes_at = Instant::never();
+        session.is_logged = false;
+        end(session, CloseReason::kTimeout);
+    }
     if (session.is_ending) {
         return;
+    }
+    const bool has_login =
+        options_.authenticator == nullptr || session.is_outside || !session.principal.empty();
+    if (!has_login && !unopened_.contains(session.id) && !options_.authenticator->knows({})) {
+        return shut_out(session, now);
     }
     const bool is_waiting =
         session.held && now - *session.held <= options_.session_timeout && session.egress->is_connected();
@@ -416,14 +426,18 @@ void ClientSessions::check(Session& session, Instant now) {
     } else if (session.egress->is_broken() || !session.egress->trouble().empty()) {
         end(session, CloseReason::kServiceAction, session.egress->trouble());
     } else if (!std::exchange(session.is_login_checked, true) && options_.authenticator != nullptr &&
-               !session.is_outside && !options_.authenticator->knows(session.principal)) {
-        // A client takes a timeout as a reason to connect again, and then it logs in.
-        session.principal.empty()
-            ? end(session, CloseReason::kTimeout, "the members now demand a login: connect again with one")
-            : end(session, CloseReason::kServiceAction,
-                  "its login is no longer in the `credentials-file` of member " +
-                      std::to_string(options_.id));
+               !session.principal.empty() && !options_.authenticator->knows(session.principal)) {
+        end(session, CloseReason::kServiceAction,
+            "its login is no longer in the `credentials-file` of member " + std::to_string(options_.id));
     }
+}
+
+/// The log closes it only later. By then a gateway has moved to a new session, and so is not declared gone.
+void ClientSessions::shut_out(Session& session, Instant now) {
+    dismiss(session.id, std::exchange(session.egress, std::make_unique<Egress>()),
+        "the members now demand a login: connect again with one");
+    session.is_ending = session.is_logged = session.is_told = true;
+    session.closes_at = now + options_.session_timeout;
 }
 
 void ClientSessions::check(Instant now) {

@@ -43,6 +43,7 @@ class ClientSessions {
         std::optional<Instant> held;       ///< when a message of it was last left in its stream
         std::int64_t held_in = -1;         ///< the correlation id of that image
         Instant assure_at;
+        Instant closes_at = Instant::never();  ///< It is set if the session is shut out for lack of a login.
         bool sends_requests = false;  ///< It has sent a command or a question, so it is no stock client.
         bool is_of_service = false;   ///< It helps to answer the clients, as a sequencer's replica does.
         bool is_tenant = false;       ///< A tenant has opened it.
@@ -224,6 +225,7 @@ class ClientSessions {
     /// This member has read nothing for so long, which does not count as its clients' silence.
     void discount_pause(Duration pause, Instant now);
     void check(Session& session, Instant now);
+    void shut_out(Session& session, Instant now);
 
     const MemberOptions& options_;
     EgressStreams& streams_;

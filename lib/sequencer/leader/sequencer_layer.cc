@@ -140,6 +140,11 @@ class SequencerLayer final : public OrderLayer {
                 return sequencer::execute(
                     message, {member_.options, member_.sessions, leader_, now, &commands_, peer});
             case Opened::kId: message = leader_.with_picked_name(message); break;
+            case Standby::kId:
+                if (!has_logged_in(message)) {
+                    return ControlledAction::kContinue;
+                }
+                break;
             default: break;
         }
         if (peer != nullptr && !leader_.admit(message, *peer)) {
@@ -306,6 +311,18 @@ class SequencerLayer final : public OrderLayer {
             inboxes_.on_batch(*sbe::Decoder<Batch>::decode(entry), entry);
         }
         return action;
+    }
+
+    /// A standby's announcement has no login, so it counts only beside that standby's heartbeats.
+    [[nodiscard]] bool has_logged_in(std::span<const std::byte> message) const {
+        const auto standby = sbe::Decoder<Standby>::decode(message);
+        const Retention& retention = retention_handler_.retention();
+        if (!standby || member_.options.authenticator == nullptr || !retention.is_active()) {
+            return true;
+        }
+        const ClaimedApplication* application = claims().find(standby->data<"application">());
+        return application != nullptr &&
+               retention.replicas().find(application->id, standby->data<"replica">()) != nullptr;
     }
 
     /// Every member replays its log, whoever leads.

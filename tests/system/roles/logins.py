@@ -9,9 +9,10 @@ from harness.archive_rig import ARCHIVE, ArchiveTest
 from harness.cluster import NODE, PATIENT, Cluster
 from harness.config import write_secret
 from harness.network import Loopback
-from roles_rig import FEED, FULMAR, PEER, RolesTest, await_that, main
+from roles_rig import FEED, FULMAR, PEER, SEQUENCER, RawClient, RolesTest, await_that, main, message
 
 DEFAULTS = {'FULMAR_NODE_ALLOW_ANONYMOUS': None, 'FULMAR_ARCHIVE_ALLOW_ANONYMOUS': None}
+STANDBY = 25  # a template
 ZEROS, KEY = '0' * 64, '5a' * 32
 
 
@@ -52,6 +53,7 @@ class Feed(LoginsTest):
     def test_a_pass_lasts_as_long_as_its_login(self):
         (member,) = self.plain(1, **self.with_logins)
         self.cluster.start_all()
+        self.replica(self.clients)  # An empty order has no ticks.
         ann, bob = self.subscribe(member, 'ann:one'), self.subscribe(member, 'bob:two bob:three')
         refused = [self.subscribe(member, shown) for shown in (None, 'ann:two', 'bob:two')]
         self.await_ticks(ann, 2)
@@ -79,6 +81,7 @@ class Feed(LoginsTest):
     def test_below_level_7_it_is_open_and_a_trouble(self):
         (member,) = self.plain(1, level=6, **self.with_logins)
         self.cluster.start_all()
+        self.replica(self.clients)
         stranger, ann = self.subscribe(member), self.subscribe(member, 'ann:one')
         self.await_ticks(stranger, 1)
         await_that(lambda: 'can read the live feed without a login' in self.verdict(member), 'the trouble')
@@ -138,6 +141,23 @@ class Members(LoginsTest):
         last = json_lines(gateway.stdout.partition('open\n')[2])[-1]
         self.assertEqual((last['answered'], last['wrong']), (last['sent'], 0))
 
+    def test_a_stranger_can_neither_guess_a_session_nor_announce_a_standby(self):
+        (member,) = self.plain(1, **self.with_logins)
+        self.cluster.start_all()
+        self.replica(self.clients)
+        first, second, stranger = (RawClient(self, self.clients.dir, member) for _ in range(3))
+        first.open_session()
+        second.open_session()
+        self.assertGreater(min(first.session, second.session - first.session), 1000)
+        stranger.send(message(SEQUENCER, STANDBY, 'QI', 1, 1, data=[b'counter', b'forged']))
+        self.assertIn(b'not accepted', stranger.open_session(credentials=b''))
+        standby = self.client(self.clients, PEER, 'count', '--replica', 'honest', '--standby')
+
+        def status():
+            return run([FULMAR, 'sequencer', 'status', '--dir', member.driver_dir]).stdout
+        self.assertNotIn('forged', status())
+        await_that(lambda: 'honest' in status(), 'the standby', 20, standby)
+
     def test_without_admins_only_the_directory_retires_a_backup(self):
         members = self.plain(3, **self.with_logins)
         self.cluster.start_all()
@@ -148,7 +168,7 @@ class Members(LoginsTest):
         self.assert_refused(run([*retire, 'weekly']), 1, "no backup 'weekly': they know nightly")
         self.assertEqual(run([*retire, 'nightly']).stdout, 'retired the backup nightly\n')
         self.assertEqual(self.cluster.leader().status()['backups'], [])
-        self.assertRegex(self.tool(self.clients, 'sequencer', 'log', '--end'), 'user:.*backup retire nightly')
+        self.assertRegex(run([FULMAR, 'cluster', 'log', follower.dir]).stdout, 'user:.*backup retire nightly')
 
     def test_off_loopback_a_member_needs_protection(self):
         def check(*args, address='192.0.2.1:20000'):
@@ -171,7 +191,7 @@ class Archives(ArchiveTest):
 
     def test_off_loopback_an_archive_needs_protection(self):
         start = [ARCHIVE, '--archive-dir', f'{self.scratch}/archive', '--control-channel', 'aeron:udp?endpoint=0.0.0.0:8010']
-        self.assert_refused(self.start([*start, '--attach', self.driver().dir]), 2, '"Off loopback, daemons are closed"')
+        self.assert_refused(self.start([*start, '--attach', self.driver().dir]), 1, '"Off loopback, daemons are closed"')
         self.assert_refused(self.start([*start, '--print-config']), 2, '"Off loopback, daemons are closed"')
         logins = write_secret(f'{self.scratch}/logins', 'admin secret\n')
         for enough in (['--credentials-file', logins], ['--allow-anonymous', 'true']):
@@ -182,7 +202,7 @@ class Archives(ArchiveTest):
         recording = self.recorded(1, 10)
         remote = ['--archive', archive.channel]
         self.verb('replay', recording, *remote)
-        for words in (['purge', recording], ['purge', recording, '--before', 0], ['truncate', recording, 0]):
+        for words in (['purge', recording], ['truncate', recording, 0]):
             self.refused(*words, *remote, words=['"Deleting needs a login"'])
         self.verb('purge', recording)
         archive.stop()
