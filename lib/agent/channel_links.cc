@@ -36,6 +36,16 @@ Status choose_link(const ConductorServices& services, PendingAdd& add) {
                     : "a raw publication sends to any address without a handshake") +
                 ": start fulmard with --allow-raw, an archive with --driver allow-raw=true, or the driver inside a C++ program with that setting");
     }
+    // Other unknown keys do no harm, but these slips would send in the clear, or admit everybody.
+    for (const std::string& key : params.unknown) {
+        for (const std::string meant : {"ats", "peer"}) {
+            if (config::edit_distance(config::to_lower(key), meant) <= 1) {
+                return fail(ErrorCode::kInvalidChannel,
+                    "the key " + config::quoted(key) + " is unknown, and would protect nothing: write " +
+                        meant + R"(=; see "Near misses of ats and peer" in CHANGELOG.md)");
+            }
+        }
+    }
     if (params.ats == true && services.link_mode != LinkMode::kRequire) {
         return fail(ErrorCode::kNotSupported,
             "ats=true needs sealed links: start the driver with a secure-dir, and with secure=require");
@@ -44,13 +54,6 @@ Status choose_link(const ConductorServices& services, PendingAdd& add) {
         return !params.peer ? Status(Done{})
                             : fail(ErrorCode::kNotSupported,
                                   "peer= needs sealed links: start the driver with a secure-dir");
-    }
-    // Other unknown keys do no harm, but this slip would admit everybody.
-    for (const std::string& key : params.unknown) {
-        if (config::edit_distance(config::to_lower(key), "peer") <= 1) {
-            return fail(
-                ErrorCode::kInvalidChannel, "the key " + config::quoted(key) + " is unknown: write peer=");
-        }
     }
     add.link.is_plain = params.ats == false;
     if (add.link.is_plain && params.peer) {

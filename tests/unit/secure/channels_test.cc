@@ -316,6 +316,8 @@ TEST_CASE("secure: multicast and other plain channels need ats=false and the dri
     check_refusal(site[2].publish(kUdp + "|ats=true"), "ats=true needs sealed links");
     check_refusal(site[2].publish(kUdp + "|peer=member"), "peer= needs sealed links");
     check_refusal(site[1].subscribe(kUdp + "|Peers=member"), "write peer=");
+    check_refusal(site[2].subscribe(kUdp + "|per=member"), "write peer=");
+    check_refusal(site[2].publish(kUdp + "|atss=true"), "write ats=");
 
     const auto listener = site[1].subscribe(group + "|ats=false").value();
     CHECK(site.pass(*site[2].publish(group).value(), *listener) == "order");
