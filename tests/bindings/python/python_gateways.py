@@ -278,10 +278,13 @@ class Gateways(MemberTest):
     def test_it_takes_no_more_while_nobody_receives(self):
         gateway = self.open(receives=True)
         gateway._session._backlog = 2
-        gateway.call(b'publish 128')
-        await_that(lambda: gateway._session.is_flooded, 'it has noticed')
+        self.teller.call(b'publish 50000')
+        self.assertRaisesRegex(fulmar.TimedOutError, 'keeps no more', gateway.call, b'echo late', None)
+        await_that(lambda: gateway._session.is_paused, 'it stops polling')
+        self.assertLess(len(gateway._session.received), 50000)
         self.assertRaisesRegex(fulmar.RefusedError, 'call receive', gateway.call, b'echo')
-        gateway.receive()
+        self.assertEqual([int(gateway.receive(30).data) for _ in range(50000)], list(range(50000)))
+        self.assertEqual(gateway.receive(30).data, b'late')
         self.assertEqual(gateway.call(b'echo again').data, b'again')
 
     def test_a_call_behind_a_long_backlog_keeps_it_in_a_file(self):
@@ -300,7 +303,7 @@ class Gateways(MemberTest):
 
     def test_an_awaited_call_passes_a_long_backlog(self):
         async def test(gateway):
-            gateway._session._backlog = 8
+            gateway._session._backlog = 1024
             self.teller.call(b'publish 50000')
             self.assertEqual((await gateway.call(b'echo late')).data, b'late')
             self.assertEqual([int((await gateway.receive(30)).data) for _ in range(50000)], list(range(50000)))

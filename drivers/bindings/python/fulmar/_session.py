@@ -29,7 +29,7 @@ _ANSWERED, _SEQUENCED, _REFUSED, _TIMED_OUT, _NOTICE = 1, 2, 3, 4, 6
 PATIENCE = 5.0
 #: The same after Ctrl-C or a cancellation.
 SHORT_PATIENCE = 0.5
-#: So many backlogs may wait for receive() while messages are open.
+#: So many backlogs may wait for receive() while messages are open. Those then time out.
 _FLOOD = 64
 #: Behind the bytes of so many backlogs, further messages wait in temporary files.
 _BACKLOGS_IN_MEMORY = 4
@@ -143,11 +143,13 @@ class Session(Connection):
         self._flood_count = self._limit(_FLOOD * self._backlog, count)
         if self._overflow_failure and self._is_memory_full():
             self._flood_count = count
-            if self.futures and not self._undelivered:
-                self._fail_open(f'{self._bytes >> 20} MiB are waiting before the answer in this {self.what}, and a temporary '
-                                f'file takes no more ({self._overflow_failure}): call receive(), and keep room in TMPDIR')
         else:
             self._overflow_failure = ''
+        if count >= self._flood_count and self.futures and not self._undelivered:
+            why = (f'a temporary file takes no more ({self._overflow_failure}): call receive(), and keep room in TMPDIR'
+                   if self._overflow_failure else 'it keeps no more: call receive(); see "Inputs have limits" in CHANGELOG.md')
+            self._fail_open(f'{count} messages with {self._bytes >> 20} MiB are waiting before the answer in this {self.what}, '
+                            f'and {why}')
         self.is_paused = len(self.received) >= self._pause_count and not self.futures and not self._undelivered
         self.is_flooded = len(self.received) >= self._flood_count
         if self.is_paused:
