@@ -5,6 +5,7 @@
 #include <string_view>
 #include <vector>
 
+#include "config/input_limits.h"
 #include "config/text.h"
 #include "drivers/driver_runtime/version.h"
 #include "drivers/files/whole_file.h"
@@ -68,10 +69,11 @@ void add_options(drivers::Flags& app, const config::SettingTable& table, Command
 
 Result<std::string> read_file(const std::string& written) {
     FULMAR_TRY(path, drivers::expand_home(written));
-    auto text = drivers::read_whole_file(path);
+    auto text = drivers::read_whole_file(path, {.limit = config::kFileLengthMax});
     if (!text) {
         return fail(ErrorCode::kGeneric, "cannot read " + path + ": check the path and its permissions");
     }
+    FULMAR_TRY_VOID(config::check_file_length(path, text->size()));
     return text;
 }
 

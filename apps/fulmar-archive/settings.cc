@@ -150,8 +150,8 @@ void add_recording(SettingTable& table, ArchiveOptions& o) {
         [&s](std::string_view text) { return set_sync(text, s.writer); },
         [&s] { return show_sync(s.writer); },
         "When recorded bytes are synced: batch, interval:TIME or none; or Aeron's level: 0 is none, 1 and 2 are batch");
-    sync.doubt = [](std::string_view text, bool /*is_aerons*/) {
-        return text.starts_with(kWithTime) ? kTimeout.doubt(text.substr(kWithTime.size()), false) : "";
+    sync.ambiguity = [](std::string_view text) {
+        return text.starts_with(kWithTime) ? kTimeout.ambiguity(text.substr(kWithTime.size())) : "";
     };
     table.add({"segment-file-length", "aeron.archive.segment.file.length"}, s.segment_file_length,
         Bytes{wire::kTermLengthMin, kGib, Shape::kPowerOfTwo},

@@ -37,19 +37,6 @@ constexpr int kPortsBehind = 3;  // of a member's first one
 constexpr Time kInterval{nanoseconds(1), config::kTimeMax};
 constexpr Bytes kBuffer{config::kTermLengthMin, config::kTermLengthMax, Shape::kPowerOfTwo};
 
-/// No election ends within 100 us, so such a number without a unit was meant as milliseconds or seconds.
-struct ElectionTimeout : Time {
-    [[nodiscard]] Result<Duration> parse(std::string_view text) const {
-        FULMAR_TRY(value, Time::parse(text));
-        if (config::parse_int64(text) && value < microseconds(100)) {
-            return fail(ErrorCode::kGeneric,
-                "a number without a unit counts nanoseconds, and no leader is elected so fast; write " +
-                    std::string(text) + "ms if you mean milliseconds");
-        }
-        return value;
-    }
-};
-
 struct ShortName : Text {
     [[nodiscard]] Result<std::string> parse(std::string_view text) const {
         if (!text.empty() && !cluster::is_zone_name(text)) {
@@ -63,7 +50,7 @@ struct ShortName : Text {
 struct LogAmount : Bytes {
     LogAmount() : Bytes{0, INT64_MAX} {}
 
-    [[nodiscard]] std::string doubt(std::string_view text, bool /*is_aerons*/) const {
+    [[nodiscard]] std::string ambiguity(std::string_view text) const {
         return config::ambiguity_of_large_size(text).empty()
                    ? ""
                    : "this counts bytes of log; write it with k, m or g";
@@ -82,7 +69,7 @@ struct Age {
         }
         return value;
     }
-    [[nodiscard]] std::string doubt(std::string_view text, bool /*is_aerons*/) const {
+    [[nodiscard]] std::string ambiguity(std::string_view text) const {
         return config::ambiguity_of_duration(text);
     }
     [[nodiscard]] std::string show(Duration value) const { return config::format_long_duration(value); }
@@ -289,7 +276,7 @@ void add_behaviour(SettingTable& table, NodeOptions& o) {
         .add({"zone"}, m.zone, ShortName{},
             "The data centre in which this member runs. The leader reports each zone's lag, and whether it could take over")
         .defaults_to("none");
-    table.add({"election-timeout"}, m.election_timeout, ElectionTimeout{kInterval},
+    table.add({"election-timeout"}, m.election_timeout, kInterval,
         "A leader that is silent for this long is replaced");
     table.add({"heartbeat-interval"}, m.heartbeat_interval, kInterval,
         "How often an idle leader sends a heartbeat");

@@ -4,6 +4,7 @@
 #include "agent/driver_options.h"
 #include "apps/fulmar-node/settings.h"
 #include "cluster_member/membership/member_addresses.h"
+#include "config/input_limits.h"
 #include "config/text.h"
 #include "drivers/driver_runtime/media_driver.h"
 #include "drivers/memory_map/user_path.h"
@@ -47,6 +48,10 @@ Status check(const config::SettingsLoader& loader, const NodeOptions& options) {
     if (member.find(member.id) == nullptr) {
         return refuse(loader, "id",
             "id = " + std::to_string(member.id) + " is not in [members], which must include this member");
+    }
+    if (member.members.size() > config::kClusterSizeMax) {
+        return config::beyond_limit(loader.origin("members").where + ": a cluster has at most " +
+                                    std::to_string(config::kClusterSizeMax) + " members: remove some");
     }
     if (const Status ports = cluster::check_ports(member.members); !ports) {
         return refuse(loader, "members", ports.error().message);

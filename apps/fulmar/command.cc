@@ -61,13 +61,6 @@ void add_common(CLI::App& verb, Common& common) {
     verb.add_flag("--json", common.json, "one JSON object per line");
 }
 
-void warn_if_no_token(const std::string& path) {
-    if (path.empty()) {
-        fmt::print(stderr,
-            "fulmar: warning: --token-file is empty, so the pages may be open to all; give a path, or leave it out\n");
-    }
-}
-
 int report(std::string_view verb, const Error& error, int status) {
     fmt::print(stderr, "fulmar {}: {}\n", verb, base::printable(error.message));
     const std::lock_guard lock(g_last_report_mutex);

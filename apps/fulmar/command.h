@@ -28,8 +28,6 @@ using Run = std::function<int()>;
 void add_dir(CLI::App& verb, std::string& dir);
 /// Adds --dir and --json.
 void add_common(CLI::App& verb, Common& common);
-/// Warns of an empty --token-file, which often comes from a variable that was not set.
-void warn_if_no_token(const std::string& path);
 
 /// `fulmar VERB: message` on stderr; returns the status for main.
 int report(std::string_view verb, const Error& error, int status = kExitFailed);

@@ -1,4 +1,4 @@
-/// Reads the lines of the standard input, and tells a failed read from the input's end.
+/// Reads the lines of an input, and tells a failed read from the input's end.
 #pragma once
 
 #include <algorithm>
@@ -21,14 +21,19 @@ namespace fulmar::cli {
 
 class LineInput {
   public:
+    /// `width` is the number of characters for each byte of a message.
+    explicit LineInput(int descriptor = STDIN_FILENO, std::size_t width = 1)
+        : descriptor_(descriptor), length_max_(width * wire::kMessageLengthMax) {}
+
     /// Returns the next line without its end, or nothing at the input's end or after a signal. It is valid
     /// until the next call. `meanwhile` is called while the input is silent.
     /// errors: a read has failed, or the line is longer than any message.
     Result<std::optional<std::string_view>> next(const std::function<void()>& meanwhile = {}) {
         for (std::size_t searched = begin_; !stop_requested();) {
             const std::size_t end = std::min(bytes_.find('\n', searched), bytes_.size());
-            if (end - begin_ > static_cast<std::size_t>(wire::kMessageLengthMax)) {
-                return failure("the next one is longer than any message: split it");
+            if (end - begin_ > length_max_) {
+                return failure(fmt::format(
+                    "the next one is longer than any message, with over {} bytes: split it", length_max_));
             }
             if (end < bytes_.size() || (has_ended_ && end > begin_)) {
                 ++lines_;
@@ -47,12 +52,12 @@ class LineInput {
   private:
     Status read_more(const std::function<void()>& meanwhile) {
         constexpr int kSignalLookMs = 50;
-        if (pollfd input{STDIN_FILENO, POLLIN, 0}; ::poll(&input, 1, kSignalLookMs) <= 0) {
+        if (pollfd input{descriptor_, POLLIN, 0}; ::poll(&input, 1, kSignalLookMs) <= 0) {
             meanwhile ? meanwhile() : void();
             return Done{};
         }
         std::array<char, 65'536> piece;
-        const ssize_t length = ::read(STDIN_FILENO, piece.data(), piece.size());
+        const ssize_t length = ::read(descriptor_, piece.data(), piece.size());
         if (length < 0 && errno != EINTR && errno != EAGAIN) {
             return failure(std::generic_category().message(errno) + ": correct that, and send the rest");
         }
@@ -65,6 +70,8 @@ class LineInput {
             fmt::format("cannot read the input after {}: {}", base::count_text(lines_, "line"), why));
     }
 
+    int descriptor_;
+    std::size_t length_max_;
     std::string bytes_;
     std::size_t begin_ = 0;
     std::int64_t lines_ = 0;

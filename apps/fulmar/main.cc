@@ -16,6 +16,7 @@
 #include "apps/fulmar/start/verbs.h"
 #include "apps/fulmar/status/verbs.h"
 #include "config/text.h"
+#include "drivers/client_runtime/sealing.h"
 #include "drivers/flags/number_flags.h"
 #include "drivers/flags/typed_words.h"
 #include "drivers/memory_map/user_path.h"
@@ -98,16 +99,23 @@ bool names_path(const CLI::Option& option) {
     return name.ends_with("dir") || name.ends_with("file") || name == "--copy" || name == "--schema";
 }
 
-/// A shell leaves the `~` of `--dir=~/x` as it is.
-void expand_home_in_paths(CLI::App& verb) {
+bool names_secret(const std::string& option) {
+    return option.ends_with("credentials-file") || option == "--token-file" || option == "--secure-dir";
+}
+
+/// Expands the `~` of `--dir=~/x`, which a shell leaves as it is, and refuses the empty path of a secret.
+void prepare_paths(CLI::App& verb) {
     for (CLI::Option* option : verb.get_options([](CLI::Option* each) { return names_path(*each); })) {
-        option->transform([](const std::string& path) {
+        option->transform([is_secret = names_secret(option->get_name())](const std::string& path) {
+            if (is_secret && path.empty()) {
+                throw CLI::ValidationError(drivers::refuse_empty_path("the path is empty").error.message);
+            }
             const auto expanded = drivers::expand_home(path);
             return expanded ? *expanded : path;
         });
     }
     for (CLI::App* inner : verb.get_subcommands([](CLI::App*) { return true; })) {
-        expand_home_in_paths(*inner);
+        prepare_paths(*inner);
     }
 }
 
@@ -142,7 +150,8 @@ bool wants_json_outcome(const CLI::App& app) {
 int run_chosen_verb(CLI::App& app, const Run& run) {
     const std::string verb = level_of(app).command.substr(std::string_view("fulmar ").size());
     announce_cluster(verb);
-    int status = search_member(app, verb);
+    const Status sealed = drivers::Sealing::of(cluster_in_use()).check_variable();
+    int status = sealed ? search_member(app, verb) : report(verb, sealed.error(), kExitUsage);
     if (status == kExitPass) {
         // A running backup outlasts the reader of its lines.
         status = verb == "backup run" ? run() : run_and_check_output(verb, run);
@@ -178,7 +187,7 @@ int main(int argc, char** argv) {
     const Verbs verbs = add_verbs(app);
     add_cluster_options(app);
     add_member_search(app);
-    expand_home_in_paths(app);
+    prepare_paths(app);
     fulmar::drivers::read_counts_alike(app);
     try {
         fulmar::drivers::parse_as_typed(app, argc, argv);

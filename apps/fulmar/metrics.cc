@@ -61,8 +61,7 @@ Run add_metrics(CLI::App& app) {
         "interrupted; a port alone, such as 9464, listens on loopback");
     verb->add_option("--token-file", options->http.token_file,
             "file with the token that readers have to send as `Authorization: Bearer TOKEN`")
-        ->needs(http)
-        ->each(warn_if_no_token);
+        ->needs(http);
     return [options] { return run(*options); };
 }
 

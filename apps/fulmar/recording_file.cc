@@ -11,6 +11,7 @@
 #include <system_error>
 #include <utility>
 
+#include "config/input_limits.h"
 #include "wire/frame.h"
 
 namespace fulmar::cli {
@@ -67,6 +68,13 @@ Status RecordingReader::read(const std::string& path, std::int64_t until) {
     if (!file) {
         return fail(ErrorCode::kGeneric,
             fmt::format("cannot read {}: {}", path, std::generic_category().message(errno)));
+    }
+    // A segment may begin with any number of zeros, so those of a device would be skipped for ever.
+    constexpr std::uintmax_t kSegmentMax = wire::kTermLengthMax;
+    if (std::error_code unknown; std::filesystem::is_other(path, unknown) ||
+                                 (std::filesystem::file_size(path, unknown) > kSegmentMax && !unknown)) {
+        return config::beyond_limit(fmt::format(
+            "{} is no segment, which is a plain file of at most {} bytes: name another", path, kSegmentMax));
     }
     FrameBytes bytes;
     Frame frame;

@@ -5,13 +5,14 @@
 #include <memory>
 #include <nlohmann/json.hpp>
 #include <optional>
-#include <sstream>
 
+#include "apps/fulmar/line_input.h"
 #include "apps/fulmar/recording_file.h"
 #include "apps/fulmar/sbe_json.h"
 #include "apps/fulmar/sbe_schema.h"
 #include "apps/fulmar/sbe_verbs.h"
 #include "apps/fulmar/stream_options.h"
+#include "drivers/files/whole_file.h"
 #include "drivers/flags/number_flags.h"
 #include "fulmar/fragment_assembler.h"
 
@@ -100,28 +101,52 @@ class Decoder {
     std::int64_t bad_ = 0;
 };
 
-/// Messages back to back: where one is bad, nobody knows where the next begins.
+Result<drivers::Descriptor> open_input(const std::string& path) {
+    drivers::Descriptor input(path == "-" ? ::dup(STDIN_FILENO) : ::open(path.c_str(), O_RDONLY | O_CLOEXEC));
+    if (!input.is_open()) {
+        return drivers::cannot_read(path);
+    }
+    return input;
+}
+
+/// Messages back to back: where one is bad, nobody knows where the next begins. The input may have any
+/// length, since only enough for the longest message is read ahead.
 Status decode_file(const std::string& path, Decoder& decoder) {
-    FULMAR_TRY(content, read_whole(path));
+    constexpr std::size_t kAhead = wire::kMessageLengthMax;
+    FULMAR_TRY(input, open_input(path));
     const std::string name = path == "-" ? "stdin" : path;
-    auto rest = std::as_bytes(std::span(content));
-    while (!rest.empty() && decoder.wants_more()) {
-        const auto length =
-            decoder.decode_first(name, static_cast<std::int64_t>(content.size() - rest.size()), rest);
+    std::string content;
+    std::size_t begin = 0;
+    bool has_ended = false;
+    for (std::int64_t position = 0; decoder.wants_more();) {
+        if (!has_ended && content.size() - begin < kAhead) {
+            FULMAR_TRY(
+                more, drivers::read_to_end(input.get(), path, {.limit = kAhead, .is_interruptible = true}));
+            has_ended = more.size() <= kAhead;
+            content.erase(0, std::exchange(begin, 0)).append(more);
+        }
+        const std::string_view rest = std::string_view(content).substr(begin, kAhead);
+        const auto length = rest.empty()
+                                ? std::nullopt
+                                : decoder.decode_first(name, position, std::as_bytes(std::span(rest)));
         if (!length) {
             break;
         }
         decoder.print();
-        rest = rest.subspan(*length);
+        begin += *length;
+        position += static_cast<std::int64_t>(*length);
     }
     return Done{};
 }
 
 Status decode_hex_lines(const std::string& path, Decoder& decoder) {
-    FULMAR_TRY(content, read_whole(path));
-    std::istringstream lines(content);
-    for (std::string line; decoder.wants_more() && std::getline(lines, line);) {
-        decoder.decode_hex(line);
+    FULMAR_TRY(input, open_input(path));
+    for (LineInput lines(input.get(), 2); decoder.wants_more();) {
+        FULMAR_TRY(line, lines.next());
+        if (!line) {
+            break;
+        }
+        decoder.decode_hex(*line);
     }
     return Done{};
 }

@@ -148,6 +148,11 @@ Status offer_all(ExclusivePublication& publication, std::span<const std::byte> b
             return fail(ErrorCode::kGeneric,
                 "the subscriber is gone or cannot be reached, and may lack the last messages");
         }
+        if (result.is_bad_length()) {
+            return fail(ErrorCode::kGeneric,
+                fmt::format("a message of {} bytes has a bad length, since this channel takes {}: split it",
+                    bytes.size(), publication.max_message_length()));
+        }
         if (!result.is_worth_retrying()) {
             return fail(ErrorCode::kGeneric,
                 fmt::format("a message of {} bytes was not taken: {}", bytes.size(), result.to_string()));

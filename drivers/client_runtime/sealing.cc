@@ -5,6 +5,7 @@
 #include "base/printable.h"
 #include "client/link_state.h"
 #include "config/advice.h"
+#include "drivers/memory_map/user_path.h"
 
 namespace fulmar::drivers {
 
@@ -30,7 +31,17 @@ Sealing Sealing::of(const std::string& dir, const std::string& round) {
     return told.dir.empty() ? Sealing{} : Sealing{told.dir, told.round.empty() ? "require" : told.round};
 }
 
+Status Sealing::check_variable() const {
+    // NOLINTNEXTLINE(concurrency-mt-unsafe): nothing sets the environment
+    if (const char* value = std::getenv("FULMAR_SECURE_DIR");
+        dir.empty() && value != nullptr && *value == 0) {
+        return refuse_empty_path("FULMAR_SECURE_DIR is empty, which would mean that no link is sealed");
+    }
+    return Done{};
+}
+
 Status Sealing::check(const Client& client) const {
+    FULMAR_TRY_VOID(check_variable());
     const LinkMode wanted = dir.empty() ? LinkMode::kOff : find_link_mode(round).value_or(LinkMode::kRequire);
     // The round `accept` begins in the clear too.
     if (wanted <= LinkMode::kAccept) {

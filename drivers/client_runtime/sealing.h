@@ -35,7 +35,9 @@ struct Sealing {
             settings.insert(settings.end(), {"secure-dir=" + dir, "secure=" + round});
         }
     }
-    /// errors: kGeneric with the fix, if the client's driver would send or take more in the clear than this.
+    /// errors: kGeneric, if the links are plain only because FULMAR_SECURE_DIR is empty.
+    [[nodiscard]] Status check_variable() const;
+    /// errors: those of check_variable(); kGeneric with the fix, if the client's driver would send or take more in the clear than this.
     [[nodiscard]] Status check(const Client& client) const;
 };
 

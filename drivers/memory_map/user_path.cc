@@ -42,7 +42,12 @@ Result<std::string> expand_home(std::string_view path) {
     return literal;
 }
 
-std::string UserPath::doubt(std::string_view text, bool /*is_aerons*/) const {
+Unexpected<Error> refuse_empty_path(const std::string& why) {
+    return fail(ErrorCode::kGeneric,
+        why + R"(: give a path, or leave it out; see "Empty paths are refused" in CHANGELOG.md)");
+}
+
+std::string UserPath::doubt(std::string_view text) const {
     if (const auto path = expand_home(text); path && path->starts_with('~')) {
         return "this is ./" + *path + " in the working directory, not a home directory; write the whole path";
     }
@@ -58,10 +63,9 @@ std::string UserPath::doubt(std::string_view text, bool /*is_aerons*/) const {
     return {};
 }
 
-std::string ProtectingPath::doubt(std::string_view text, bool is_aerons) const {
-    return text.empty()
-               ? "the path is empty, so " + std::string(if_empty_) + "; give a path, or leave the setting out"
-               : UserPath::doubt(text, is_aerons);
+Result<std::string> ProtectingPath::parse(std::string_view text) const {
+    return text.empty() ? refuse_empty_path("an empty path would mean that " + std::string(if_empty_))
+                        : UserPath::parse(text);
 }
 
 }  // namespace fulmar::drivers

@@ -16,21 +16,24 @@ namespace fulmar::drivers {
 /// errors: kGeneric, this user has no home directory.
 [[nodiscard]] Result<std::string> expand_home(std::string_view path);
 
+/// Refuses the empty path of a secret, which often comes from a variable that was not set.
+[[nodiscard]] Unexpected<Error> refuse_empty_path(const std::string& why);
+
 /// The form of a setting that is a path (config/setting_forms.h).
 struct UserPath {
     [[nodiscard]] Result<std::string> parse(std::string_view text) const { return expand_home(text); }
     [[nodiscard]] std::string show(const std::string& value) const { return value; }
     [[nodiscard]] std::string limits() const { return {}; }
-    [[nodiscard]] std::string doubt(std::string_view text, bool is_aerons) const;
+    [[nodiscard]] std::string doubt(std::string_view text) const;
 };
 
-/// A path that turns a protection on. An empty one often comes from a variable that was not set.
+/// A path that turns a protection on. An empty one is refused.
 class ProtectingPath : public UserPath {
   public:
-    /// if_empty: a clause that says what is then unprotected.
+    /// if_empty: a clause that says what would then be unprotected.
     explicit ProtectingPath(std::string_view if_empty) : if_empty_(if_empty) {}
 
-    [[nodiscard]] std::string doubt(std::string_view text, bool is_aerons) const;
+    [[nodiscard]] Result<std::string> parse(std::string_view text) const;
 
   private:
     std::string_view if_empty_;

@@ -13,14 +13,13 @@
 #include <unistd.h>
 
 #include "base/text_encoding.h"
+#include "config/input_limits.h"
 #include "drivers/files/descriptor.h"
 #include "drivers/files/whole_file.h"
 #include "drivers/memory_map/user_path.h"
 
 namespace fulmar::drivers {
 namespace {
-
-constexpr std::size_t kLengthMax = 1 << 20;
 
 std::atomic<bool> g_may_lock_process{false};
 
@@ -102,14 +101,14 @@ void keep_keys_out_of_core_files() {
 }
 
 Result<std::string> read_secret_file(const std::string& path, Readers readers) {
+    if (path.empty()) {
+        return refuse_empty_path("the path of a file with a login, a key or a token is empty");
+    }
     FULMAR_TRY(expanded, expand_home(path));
     const Descriptor file(::open(expanded.c_str(), O_RDONLY | O_CLOEXEC));
     FULMAR_TRY_VOID(check_readers(file, expanded, readers));
-    FULMAR_TRY(bytes, read_to_end(file.get(), expanded, {.limit = kLengthMax}));
-    if (bytes.size() > kLengthMax) {
-        return fail(ErrorCode::kGeneric,
-            expanded + " has more than " + std::to_string(kLengthMax) + " bytes, too many for such a file");
-    }
+    FULMAR_TRY(bytes, read_to_end(file.get(), expanded, {.limit = config::kFileLengthMax}));
+    FULMAR_TRY_VOID(config::check_file_length(expanded, bytes.size()));
     auto text = base::marked_to_utf8(bytes);
     if (!text) {
         return fail(ErrorCode::kGeneric, expanded + " " + text.error().message);

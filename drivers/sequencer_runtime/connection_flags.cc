@@ -52,7 +52,7 @@ Status ConnectionFlags::find() {
     if (!file && !members) {
         return Unexpected{no_cluster()};
     }
-    return Done{};
+    return sealing().check_variable();
 }
 
 Status ConnectionFlags::apply(ClientOptions& driver, SequencerOptions& sequencer) const {
@@ -60,8 +60,8 @@ Status ConnectionFlags::apply(ClientOptions& driver, SequencerOptions& sequencer
     sequencer.members = members.value_or(named.members);
     sequencer.channel = channel.value_or(sequencer.channel);
     driver.dir = dir.value_or(named.driver_dir.empty() ? driver.dir : named.driver_dir);
-    if (const std::string login = credentials_file.value_or(named.credentials_file); !login.empty()) {
-        FULMAR_TRY(credentials, read_credentials(login));
+    if (credentials_file || !named.credentials_file.empty()) {
+        FULMAR_TRY(credentials, read_credentials(credentials_file.value_or(named.credentials_file)));
         sequencer.credentials = std::move(credentials);
     }
     return Done{};

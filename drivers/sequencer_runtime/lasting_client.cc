@@ -20,6 +20,7 @@ LastingClient::~LastingClient() {
 }
 
 Status LastingClient::place(PollingWishes wishes, std::string party, const ErrorHandler& tell) {
+    FULMAR_TRY_VOID(sealing_.check_variable());
     party_ = std::move(party);
     rests_ = wishes.rests;
     // A session's streams are made while its requests wait, so their memory comes as it is used.

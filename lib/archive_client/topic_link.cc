@@ -4,6 +4,8 @@
 
 #include "archive_client/session.h"
 #include "config/aliases.h"
+#include "config/input_limits.h"
+#include "config/text.h"
 
 namespace fulmar::archive_client {
 namespace {
@@ -59,6 +61,12 @@ TopicLink::TopicLink(Client& client, std::string name, ArchiveClientOptions opti
       connect_(std::move(connect)),
       on_error_(std::move(on_error)),
       user_(user) {
+    if (name_.size() > config::kTopicNameMax) {
+        error_ = config::beyond_limit("the topic " + config::quoted(name_) +
+                                      " cannot exist, since a name has at most " +
+                                      std::to_string(config::kTopicNameMax) + " bytes: correct it")
+                     .error;
+    }
     if (options_.control_request_channel.empty()) {
         options_.control_request_channel = "aeron:ipc";
     }

@@ -7,18 +7,18 @@
 #include "config/aliases.h"
 #include "config/channel_params.h"
 #include "config/channel_uri.h"
+#include "config/input_limits.h"
 #include "config/text.h"
 
 namespace fulmar::archive {
 namespace {
 
 Status check_topic(const TopicSettings& topic) {
-    constexpr std::size_t kNameMax = 64;
     const auto refuse = [&topic](const std::string& why) {
         return fail(ErrorCode::kGeneric, "the topic " + config::in_quotes(topic.name) + " " + why);
     };
     constexpr std::string_view kAllowed = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789.-_";
-    if (topic.name.empty() || topic.name.size() > kNameMax ||
+    if (topic.name.empty() || topic.name.size() > config::kTopicNameMax ||
         topic.name.find_first_not_of(kAllowed) != std::string::npos) {
         return refuse("needs another name: use 1 to 64 letters, digits, dots, dashes and underscores");
     }

@@ -107,14 +107,14 @@ Result<Duration> Time::parse(std::string_view text) const {
     FULMAR_TRY(value, parse_duration(is_bare && bare == Bare::kMilliseconds ? std::string(text) + "ms"
                                                                             : std::string(text)));
     if (value < min || value > max) {
-        const std::string why = doubt(text, false);
+        const std::string why = ambiguity(text);
         return must_be(limits() + (why.empty() ? "" : "; " + why));
     }
     return value;
 }
 
-std::string Time::doubt(std::string_view text, bool is_aerons) const {
-    if (is_aerons || bare != Bare::kNanoseconds || parse_int64(text).value_or(0) <= 0) {
+std::string Time::ambiguity(std::string_view text) const {
+    if (bare != Bare::kNanoseconds || parse_int64(text).value_or(0) <= 0) {
         return {};
     }
     return "a number without a unit counts nanoseconds; write it with ns, us, ms or s";

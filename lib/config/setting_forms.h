@@ -3,8 +3,8 @@
 ///
 /// A form has `parse` (errors: kGeneric, what the value must be, without the key), `show`, whose text parses
 /// back to the same value, and `limits`, which is empty where nothing limits a value. It may have `doubt`,
-/// which says why a valid text is probably a mistake, or returns an empty text. Its second argument is true
-/// if the value came under one of Aeron's names.
+/// which says why a valid text is probably a mistake, or returns an empty text. It may have `ambiguity`,
+/// which says in the same way why a valid text is refused, unless it came under one of Aeron's names.
 /// threads: values and pure functions.
 #pragma once
 
@@ -76,8 +76,8 @@ struct Time {
     [[nodiscard]] Result<Duration> parse(std::string_view text) const;
     [[nodiscard]] std::string show(Duration value) const;
     [[nodiscard]] std::string limits() const;
-    /// Doubts a number without a unit, except under Aeron's names, where nanoseconds are the custom.
-    [[nodiscard]] std::string doubt(std::string_view text, bool is_aerons) const;
+    /// A number without a unit is ambiguous. Only under Aeron's names are nanoseconds the custom.
+    [[nodiscard]] std::string ambiguity(std::string_view text) const;
 };
 
 /// The longest time that a setting takes: what 63 bits of nanoseconds hold.
@@ -123,9 +123,18 @@ struct Words {
 };
 
 template <class Form>
-[[nodiscard]] std::string doubt_of(const Form& form, std::string_view text, bool is_aerons) {
-    if constexpr (requires { form.doubt(text, is_aerons); }) {
-        return form.doubt(text, is_aerons);
+[[nodiscard]] std::string doubt_of(const Form& form, std::string_view text) {
+    if constexpr (requires { form.doubt(text); }) {
+        return form.doubt(text);
+    } else {
+        return {};
+    }
+}
+
+template <class Form>
+[[nodiscard]] std::string ambiguity_of(const Form& form, std::string_view text) {
+    if constexpr (requires { form.ambiguity(text); }) {
+        return form.ambiguity(text);
     } else {
         return {};
     }
@@ -150,9 +159,8 @@ struct Maybe {
         return value ? form.show(*value) : std::string(absent);
     }
     [[nodiscard]] std::string limits() const { return form.limits(); }
-    [[nodiscard]] std::string doubt(std::string_view text, bool is_aerons) const {
-        return doubt_of(form, text, is_aerons);
-    }
+    [[nodiscard]] std::string doubt(std::string_view text) const { return doubt_of(form, text); }
+    [[nodiscard]] std::string ambiguity(std::string_view text) const { return ambiguity_of(form, text); }
 };
 
 /// backoff, yield, spin, noop, sleep or wake, or the class names that Aeron's Java driver takes.

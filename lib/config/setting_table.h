@@ -44,7 +44,9 @@ struct SettingRow {
     std::function<Status(std::string_view)> set;
     std::function<std::string()> show;
     /// Says why a valid value is probably a mistake, as a form's `doubt` does. May be null.
-    std::function<std::string(std::string_view, bool)> doubt;
+    std::function<std::string(std::string_view)> doubt;
+    /// Says why a valid value is refused under our own names, as a form's `ambiguity` does. May be null.
+    std::function<std::string(std::string_view)> ambiguity;
     std::function<void()> clear;  ///< of lists
     /// A value under Aeron's name that we cannot follow is unused, not an error: its own driver takes more.
     bool is_lenient = false;
@@ -87,7 +89,8 @@ class SettingTable {
                 return form.show(where);
             }
         };
-        row.doubt = [form](std::string_view text, bool is_aerons) { return doubt_of(form, text, is_aerons); };
+        row.doubt = [form](std::string_view text) { return doubt_of(form, text); };
+        row.ambiguity = [form](std::string_view text) { return ambiguity_of(form, text); };
         row.default_text = row.show();
         return row;
     }

@@ -374,6 +374,10 @@ Status SettingsLoader::store(const Given& given, const Given* before) {
         row.clear();
     }
     const std::string place = given.origin.where + ": " + shown(row, given.value) + ": ";
+    if (const std::string why = row.ambiguity && !given.is_aerons ? row.ambiguity(given.value) : "";
+        !why.empty()) {
+        return refuse(place + why + R"(; see "Settings need their units" in CHANGELOG.md)");
+    }
     if (const Status status = row.set(given.value); !status) {
         if (!row.is_lenient || !given.is_aerons) {
             return refuse(place + status.error().message);
@@ -382,7 +386,7 @@ Status SettingsLoader::store(const Given& given, const Given* before) {
             shown(row, given.value) + " (" + given.origin.where + "): " + status.error().message);
         return Done{};
     }
-    if (const std::string why = row.doubt ? row.doubt(given.value, given.is_aerons) : ""; !why.empty()) {
+    if (const std::string why = row.doubt ? row.doubt(given.value) : ""; !why.empty()) {
         warnings_.push_back(place + why);
     }
     if (!row.takes_many() && before != nullptr && before->value != given.value &&

@@ -25,7 +25,7 @@ struct TypeOfService : Count {
         return "its two lowest bits are for ECN, which streams do not obey; for DSCP " +
                std::to_string(dscp) + " write " + std::to_string(dscp * kPerDscp);
     }
-    [[nodiscard]] std::string doubt(std::string_view text, bool /*is_aerons*/) const {
+    [[nodiscard]] std::string doubt(std::string_view text) const {
         const auto value = parse(text);
         return value ? doubt(*value) : std::string();
     }

@@ -33,6 +33,7 @@ fuzz_targets = {
     'sidecar': [archive_dep],
     'storage_fault_spec': [storage_fault_dep],
     'time_marks': [archive_dep, storage_memory_dep],
+    'toml': [toml_keys_dep],
     'topic_cursor': [archive_client_dep],
     'topic_notes': [archive_server_dep],
     'uri': [config_dep],

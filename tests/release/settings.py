@@ -20,7 +20,8 @@ class Settings(SystemTest):
 
     def text(self, name):
         with open(os.path.join(self.golden, 'settings', name), encoding='ascii') as file:
-            return string.Template(file.read()).substitute(
+            # The step "Settings need their units" in CHANGELOG.md.
+            return string.Template(file.read().replace('retention = "30m"', 'retention = "30min"')).substitute(
                 dir=self.scratch, port=udp_ports(5), listen=udp_port(), ingress=udp_port())
 
     def file(self, name):

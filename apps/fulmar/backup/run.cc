@@ -256,8 +256,7 @@ Run add_backup_run(CLI::App& backup) {
         "serve /metrics, /healthz and /readyz at this host:port; a port alone, such as 9470, listens on loopback");
     verb->add_option("--token-file", flags->http.token_file,
             "file with the token that readers have to send as `Authorization: Bearer TOKEN`")
-        ->needs(http)
-        ->each(warn_if_no_token);
+        ->needs(http);
     verb->footer(
         "It ends with status 2 if starting it again cannot help, as after a restore or a retirement.");
     return [flags] {

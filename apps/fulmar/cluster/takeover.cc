@@ -3,6 +3,7 @@
 //
 // operator_client/zone_takeover.h chooses each step. This file carries the steps out, and talks to the
 // operator.
+#include <array>
 #include <csignal>
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -50,9 +51,9 @@ bool operator_agrees() {
             return false;
         }
     }
-    std::string line;
-    std::getline(std::cin, line);
-    const std::string word = config::to_lower(config::trimmed(line));
+    std::array<char, 80> line{};
+    std::cin.getline(line.data(), line.size());
+    const std::string word = config::to_lower(config::trimmed(line.data()));
     return word == "yes" || word == "y";
 }
 

@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include "apps/fulmar/site/certificates.h"
+#include "config/input_limits.h"
 #include "config/port_spec.h"
 #include "config/text.h"
 #include "drivers/cluster_file/cluster_file.h"
@@ -12,7 +13,6 @@ namespace fulmar::site {
 namespace {
 
 constexpr int kCpuMax = 4095;
-constexpr std::size_t kMembersMax = 16;
 
 bool has_control_character(const std::string& text) {
     return std::ranges::any_of(text, [](unsigned char each) { return each < ' ' || each == 0x7f; });
@@ -200,9 +200,9 @@ Result<std::vector<int>> parse_cpus(const std::string& text) {
 
 Status check(const Description& site) {
     FULMAR_TRY_VOID(check_names(site));
-    if (site.hosts().empty() || site.hosts().size() > kMembersMax) {
+    if (site.hosts().empty() || site.hosts().size() > config::kClusterSizeMax) {
         return fail(ErrorCode::kGeneric, fmt::format("that makes {} members: a cluster has from 1 to {}",
-                                             site.hosts().size(), kMembersMax));
+                                             site.hosts().size(), config::kClusterSizeMax));
     }
     for (const Member* member : site.hosts()) {
         FULMAR_TRY_VOID(check_member(*member, site));

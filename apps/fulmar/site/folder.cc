@@ -14,6 +14,7 @@
 #include "apps/fulmar/site/steps.h"
 #include "backup/sha256.h"
 #include "base/hex.h"
+#include "config/input_limits.h"
 #include "drivers/files/whole_file.h"
 
 namespace fulmar::site {
@@ -93,6 +94,9 @@ Result<std::string> read_regular_file(const fs::path& path) {
     if (!fs::is_regular_file(path, failed)) {
         return failed ? cannot("read", path, failed.value())
                       : fail(ErrorCode::kGeneric, path.string() + " is no file");
+    }
+    if (const std::uintmax_t length = fs::file_size(path, failed); !failed && path.extension() == ".toml") {
+        FULMAR_TRY_VOID(config::check_file_length(path, length));
     }
     return drivers::read_whole_file(path);
 }

@@ -116,7 +116,7 @@ Result<DevPageOptions> read_page_options(const std::vector<std::string>& schemas
     }
     DevPageOptions options{.schemas = schemas};
     // NOLINTNEXTLINE(concurrency-mt-unsafe): nothing sets the environment
-    if (const char* file = std::getenv("FULMAR_NODE_HTTP_TOKEN_FILE"); file != nullptr && *file != 0) {
+    if (const char* file = std::getenv("FULMAR_NODE_HTTP_TOKEN_FILE"); file != nullptr) {
         FULMAR_TRY(token, drivers::read_token_file(file));
         options.token = std::move(token);
     }

@@ -12,6 +12,7 @@
 #include <set>
 #include <string>
 
+#include "config/input_limits.h"
 #include "config/text.h"
 
 namespace fulmar::cli {
@@ -268,12 +269,20 @@ class JsonEncoder {
     std::vector<std::byte> bytes_;
 };
 
+/// Each nested group takes two levels, and each nested composite one.
+constexpr int kJsonDepthMax = 64;
+struct JsonTooDeep : std::exception {};
+
 }  // namespace
 
 Result<std::vector<std::byte>> encode_json(const sbe::ResolvedSchema& schema, std::string_view json) {
     std::vector<std::set<std::string>> keys;  // of the objects around the parser's place
     std::string repeated;
-    const auto watch_keys = [&](int /*depth*/, Input::parse_event_t event, const Input& parsed) {
+    const auto watch_keys = [&](int depth, Input::parse_event_t event, const Input& parsed) {
+        if (depth >= kJsonDepthMax &&
+            (event == Input::parse_event_t::object_start || event == Input::parse_event_t::array_start)) {
+            throw JsonTooDeep();  // Nothing else stops the parser.
+        }
         if (event == Input::parse_event_t::object_start) {
             keys.emplace_back();
         } else if (event == Input::parse_event_t::object_end) {
@@ -284,7 +293,13 @@ Result<std::vector<std::byte>> encode_json(const sbe::ResolvedSchema& schema, st
         }
         return true;
     };
-    const Input given = Input::parse(json, watch_keys, false);
+    Input given;
+    try {
+        given = Input::parse(json, watch_keys, false);
+    } catch (const JsonTooDeep&) {
+        return config::beyond_limit(fmt::format(
+            "the JSON is more than {} levels deep, which no schema is: correct it", kJsonDepthMax));
+    }
     if (!repeated.empty()) {
         return needs(repeated, "one value, and has two");
     }

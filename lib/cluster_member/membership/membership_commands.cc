@@ -7,12 +7,10 @@
 #include "cluster/state_machine.h"
 #include "cluster_member/layer.h"
 #include "cluster_member/membership/member_addresses.h"
+#include "config/input_limits.h"
 
 namespace fulmar::cluster {
 namespace {
-
-/// The status of so many members fits into one answer.
-constexpr std::size_t kClusterSizeMax = 16;
 
 std::string member_label(raft::MemberId member) {
     return "member " + std::to_string(member);
@@ -61,9 +59,9 @@ Status MembershipCommands::check_place(const MemberRecord& record) const {
     std::erase_if(members, [&](const MemberAddress& other) {
         return other.id == record.id || parts_.node.membership().find(other.id) == nullptr;
     });
-    if (members.size() >= kClusterSizeMax) {
-        return fail(ErrorCode::kGeneric,
-            "a cluster has at most " + std::to_string(kClusterSizeMax) + " members: remove one first");
+    if (members.size() >= config::kClusterSizeMax) {
+        return fail(ErrorCode::kGeneric, "a cluster has at most " + std::to_string(config::kClusterSizeMax) +
+                                             " members: remove one first");
     }
     members.push_back(parts_.book.address_of(record));
     return check_ports(members);

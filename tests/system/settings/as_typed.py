@@ -29,10 +29,10 @@ class AsTyped(LoneMemberTest):
         await_that(lambda: 'only up to its #' in member.stderr, 'the reason', process=member)
 
     def test_doubtful_values_start_with_a_warning_each(self):
-        member = self.member(id=None, session_timeout=10_000_000_000, key_file=self.write('key', b'0' * 64),
+        member = self.member(id=None, key_file=self.write('key', b'0' * 64),
                              credentials_file=self.write('credentials', b'# nobody yet\n'))
         self.assertEqual(member.stop(), 0)
-        for words in ('id is missing', 'counts nanoseconds', 'all zeros', 'nobody can log in'):
+        for words in ('id is missing', 'all zeros', 'nobody can log in'):
             self.assertRegex(member.stderr, f'fulmar-node: warning: .*{words}')
         self.assertIn('members: no key', member.stdout)
 

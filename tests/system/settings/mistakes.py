@@ -13,6 +13,37 @@ def example(name):
 
 
 class Mistakes(LoneMemberTest):
+    def test_the_empty_path_of_a_secret_is_refused(self):
+        members, node = ('--members', f'0={self.address}'), self.member_command()
+        archive, driver = [ARCHIVE, '--dir', self.dir], [FULMARD, '--dir', self.dir]
+        cases = [([*daemon, '--print-config', f'--{key}', ''], {}) for daemon, keys in (
+            (node, ('credentials-file', 'key-file', 'secure-dir', 'http-token-file')),
+            (archive, ('credentials-file', 'http-token-file')), (driver, ('secure-dir', 'http-token-file'))) for key in keys]
+        cases += [([*node, '--print-config'], {'FULMAR_NODE_CREDENTIALS_FILE': ''}),
+                  ([*node, '--print-config', '--driver-settings', 'secure-dir='], {}),
+                  ([FULMAR, 'send', *members, '--credentials-file', '', 'hello'], {}),
+                  ([FULMAR, 'metrics', '--http', '0', '--token-file='], {}),
+                  ([FULMAR, 'doctor', '--secure-dir', ''], {}),
+                  ([example('exchange_risk'), *members, '--credentials-file', ''], {})]
+        cases += [(command, {'FULMAR_SECURE_DIR': ''}) for command in (
+            node, archive, driver, [FULMAR, 'send', *members, 'hello'], [example('exchange_risk'), *members])]
+        for command, environment in cases:
+            with self.subTest(command=command, environment=environment):
+                refused = run(command, seconds=10, env=environment)
+                self.assertIn(refused.returncode, (1, 2))
+                self.assertIn('see "Empty paths are refused" in CHANGELOG.md', refused.stderr)
+
+    def test_a_near_miss_of_a_protecting_key_is_refused(self):
+        driver = self.driver()
+        channel = f'aeron:udp?endpoint={self.address}'
+        for key, meant in ('atss=true', 'ats='), ('ATS=true', 'ats='), ('pear=member', 'peer='):
+            refused = driver.fulmar('pub', '--channel', f'{channel}|{key}', '--message', 'secret')
+            self.assertEqual(refused.returncode, 1)
+            self.assertIn(f'write {meant}', refused.stderr)
+        reader = self.start([FULMAR, 'sub', '--dir', self.dir, '--channel', f'{channel}|later-key=1'])
+        self.assertEqual(driver.fulmar('pub', '--channel', f'{channel}|later-key=1', '--message', 'public').returncode, 0)
+        reader.await_line('public')
+
     def test_print_config_refuses_what_a_start_refuses(self):
         self.assertEqual(run([*self.member_command(), '--print-config']).returncode, 0)
         for keys, word in (({'id': 7}, '[members]'), ({'election_timeout': '10ms'}, 'heartbeat'),

@@ -341,24 +341,21 @@ TEST_CASE("config: the printed configuration names each value and its origin") {
     CHECK(has("group-tag = none  (default)"));
 }
 
-TEST_CASE(
-    "settings: a time without a unit is taken as nanoseconds, with a warning unless the name is Aeron's") {
-    const auto warnings_of = [](const char* define) {
+TEST_CASE("settings: a time without a unit is refused, unless the name is Aeron's") {
+    const auto error_of = [](const char* define) {
         Duration linger;
         SettingTable table;
         table.add({"linger", "aeron.linger"}, linger, Time{{}, seconds(1)}, "A time.");
         SettingsLoader loader(table);
         REQUIRE(loader.apply_define(define));
-        REQUIRE(loader.finish());
-        CHECK(linger == microseconds(5));
-        return loader.warnings();
+        const Status stored = loader.finish();
+        CHECK(linger == (stored ? microseconds(5) : Duration{}));
+        return stored ? "" : stored.error().message;
     };
-    CHECK(
-        warnings_of("linger=5000") ==
-        std::vector<std::string>{
-            "-Dlinger: linger='5000': a number without a unit counts nanoseconds; write it with ns, us, ms or s"});
-    CHECK(warnings_of("linger=5us").empty());
-    CHECK(warnings_of("aeron.linger=5000").empty());
+    CHECK(error_of("linger=5000")
+              .starts_with("-Dlinger: linger='5000': a number without a unit counts nanoseconds"));
+    CHECK(error_of("linger=5us").empty());
+    CHECK(error_of("aeron.linger=5000").empty());
     const auto too_short = Time{milliseconds(1), seconds(1)}.parse("500");
     CHECK(too_short.error().message.find("counts nanoseconds") != std::string::npos);
 }
@@ -405,4 +402,34 @@ TEST_CASE("settings: a key under the wrong table is told its place") {
     CHECK(said("deep = true").ends_with("'deep' belongs under [inner]"));
     CHECK(said("[members]\ndeep = true").ends_with("'deep' belongs under [inner]"));
     CHECK(contains(said("[inner]\nstrict = true"), "'strict' belongs at the top of the file"));
+}
+
+TEST_CASE("config: a TOML file is taken up to its limits, and strings and comments do not count") {
+    const auto error_of = [](const std::string& text) {
+        const auto keys = read_toml_keys(text, "f");
+        return keys ? "" : keys.error().message;
+    };
+    const auto times = [](int count, const std::string& part) {
+        std::string text;
+        for (int each = 0; each < count; ++each) {
+            text += part;
+        }
+        return text;
+    };
+    const std::string dots = times(40, "a.");
+    const std::string deep = times(16, "'b'.") + "b = 1";
+    for (const std::string& line :
+        {"a = '" + dots + "\\'", R"(a = "\")" + dots + '"', "a = '''\n'" + dots + "'''''",
+            R"(a = """\""")" + dots + R"("""")", "a = '' # it's " + dots, '"' + dots + R"(" = "")"}) {
+        CAPTURE(line);
+        CHECK(error_of(line + "\n" + deep.substr(4)).empty());
+        CHECK(error_of(line + "\n" + deep).contains("more than 16 parts"));
+    }
+    CHECK(error_of("\n[" + dots + "a]").starts_with("file f:2: a key has more than 16 parts"));
+    CHECK(error_of(times(1024, "a") + " = 1").empty());
+    CHECK(error_of("[b]\n" + times(1023, "a") + " = 1").contains("more than 1024 bytes"));
+    CHECK(error_of("a = [" + times(19'998, "1,") + "1]").empty());
+    CHECK(error_of("a = [" + times(19'999, "1,") + "1]").contains("more than 20000 keys"));
+    // The advice about quotes parses a bad line by itself, also one inside a string.
+    CHECK(error_of("a = \"\"\"\n" + times(200'000, "a.") + "a = x\\q\n\"\"\"").starts_with("file f:2: "));
 }

@@ -100,22 +100,28 @@ TEST_CASE("node settings: a doubtful file is taken, with a warning") {
     CHECK(
         said_about("id = 0\n[sequencer]\nlog-max = '1g'").starts_with("file f:4: [sequencer] does nothing"));
     CHECK(said_about("id = 0\n[sequencer]\nenabled = false").empty());
-    CHECK(said_about("id = 0\nelection-timeout = 75000000")
-              .starts_with("file f:3: election-timeout='75000000': a number"));
-    CHECK(said_about("id = 0\nsnapshot-interval = 60")
-              .starts_with("file f:3: snapshot-interval='60': this counts bytes"));
     CHECK(said_about("id = 0\nkey-file = '$HOME/key'")
               .starts_with("file f:3: key-file='$HOME/key': variables are not"));
+}
+
+TEST_CASE("node settings: an empty path of a secret, and a value without a clear unit, are refused") {
     for (const std::string key : {"key-file", "credentials-file", "secure-dir"}) {
-        CHECK(said_about("id = 0\n" + key + " = ''")
-                  .starts_with("file f:3: " + key + "='': the path is empty, so"));
+        const std::string said = said_about(key + " = ''");
+        CHECK(said.starts_with("error: file f:2: " + key + "='': an empty path would mean"));
+        CHECK(said.ends_with(R"(see "Empty paths are refused" in CHANGELOG.md)"));
+    }
+    for (const char* line : {"election-timeout = 1000", "session-timeout = 10000000000",
+             "snapshot-interval = 60", "backup-log-max = 16", "sequencer.log-max = 16",
+             "sequencer.retention = '6m'", "sequencer.recovery-time = 10"}) {
+        CHECK_MESSAGE(said_about(line).ends_with(R"(see "Settings need their units" in CHANGELOG.md)"), line);
+    }
+    for (const char* line : {"snapshot-interval = '60b'", "snapshot-interval = 4096", "snapshot-interval = 0",
+             "sequencer.retention = '6min'", "sequencer.queue-time = 0"}) {
+        CHECK_MESSAGE(!said_about(line).starts_with("error"), line);
     }
 }
 
 TEST_CASE("node settings: a value that cannot work is refused before anything is stored") {
-    const std::string bare = said_about("election-timeout = 1000\nheartbeat-interval = 100");
-    CHECK(bare.starts_with("error: file f:2: election-timeout='1000': "));
-    CHECK(bare.find("write 1000ms") != std::string::npos);
     CHECK(said_about("log-mtu = 1500") ==
           "error: file f:2: log-mtu='1500': must be 1k to 65504, a multiple of 32");
     CHECK(said_about("log-term-length = '4k'")
