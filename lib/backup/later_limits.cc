@@ -3,8 +3,6 @@
 #include <utility>
 
 #include "backup/restore_cut.h"
-#include "base/printable.h"
-#include "config/advice.h"
 #include "sequencer/order/keeping_schema.h"
 
 namespace fulmar::backup {
@@ -27,7 +25,7 @@ bool LaterLimits::poll() {
             return false;
         }
         error_ = std::exchange(snapshot_, nullptr)->error();
-        at_end_ = state_.claims().limits();
+        at_end_ = error_ ? at_cut_ : state_.claims().limits();
     }
     if (error_ || catalog_.piece_at(from_) == nullptr) {
         return true;
@@ -48,33 +46,14 @@ bool LaterLimits::poll() {
     return reader_->is_done();
 }
 
-std::vector<std::string> LaterLimits::warnings() const {
-    if (error_) {
-        return {"limits on gateways that were given after the cut are dropped, and cannot be listed: " +
-                error_->message};
-    }
-    std::vector<std::string> lines;
-    for (const auto& [names, rate] : at_end_) {
-        if (const auto kept = at_cut_.find(names); kept != at_cut_.end() && kept->second == rate) {
-            continue;
-        }
-        std::vector<std::string> options{"--rate", std::to_string(rate)};
-        if (!names.second.empty()) {
-            options.insert(options.end(), {"--to", names.second});
-        }
-        lines.push_back(
-            "a limit on '" + base::printable(names.first) + "'" +
-            " was given after the cut, and is dropped: when that gateway has opened, or at once for a tenant, give it again with " +
-            config::advised({"sequencer limit", {names.first}, std::move(options)}));
-    }
+sequencer::Claims::Limits LaterLimits::changes() const {
+    sequencer::Claims::Limits changed = at_end_;
     for (const auto& [names, rate] : at_cut_) {
-        if (!at_end_.contains(names)) {
-            lines.push_back(
-                "a limit on '" + base::printable(names.first) + "'" +
-                " was removed after the cut, and holds again: `fulmar sequencer status` lists it");
+        if (changed.try_emplace(names, sequencer::kNoLimit).first->second == rate) {
+            changed.erase(names);
         }
     }
-    return lines;
+    return changed;
 }
 
 }  // namespace fulmar::backup

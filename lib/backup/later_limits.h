@@ -1,11 +1,10 @@
 /// Finds the operators' limits on gateways that hold at a backup's end, so that a restore to an earlier place
-/// can name those that it drops. It reads from the cut, or from the newest member's snapshot after that.
+/// keeps them. It reads from the cut, or from the newest member's snapshot after that.
 /// threads: one owner, which polls the hub too.
 #pragma once
 
 #include <memory>
-#include <string>
-#include <vector>
+#include <optional>
 
 #include "backup/backup_reader.h"
 #include "cluster/snapshot_input.h"
@@ -21,8 +20,10 @@ class LaterLimits {
 
     /// Returns true when it is done.
     [[nodiscard]] bool poll();
-    /// Returns a line for each limit that differs after the restore, or one that says why they are not known.
-    [[nodiscard]] std::vector<std::string> warnings() const;
+    /// Returns the limits that differ from those at the cut. One that was removed has the rate kNoLimit.
+    [[nodiscard]] sequencer::Claims::Limits changes() const;
+    /// Says why the backup could not be read to its end. The changes before that place are known.
+    [[nodiscard]] const std::optional<Error>& error() const { return error_; }
 
   private:
     archive::StorageHub& hub_;

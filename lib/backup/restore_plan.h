@@ -51,6 +51,7 @@ struct RestorePlan {
     Place begin{};  ///< The log is copied from here: 0, or the first of `member_snapshots`.
     std::vector<MemberSnapshot> member_snapshots{};
     std::vector<ApplicationSnapshot> application_snapshots{};
+    sequencer::Claims::Limits later_limits{};  ///< the changes after the cut, which the restore keeps
     std::vector<std::string> warnings{};  ///< a line for each application that cannot come back by itself
 
     /// Returns how many bytes are copied into each directory.

@@ -1,7 +1,6 @@
 #include "backup/restore_survey.h"
 
 #include <algorithm>
-#include <iterator>
 #include <utility>
 
 namespace fulmar::backup {
@@ -140,8 +139,14 @@ void RestoreSurvey::look_at_next_gap() {
 
 void RestoreSurvey::read_later_limits() {
     is_done_ = later_limits_->poll();
-    if (is_done_) {
-        std::ranges::move(later_limits_->warnings(), std::back_inserter(plan_.warnings));
+    if (!is_done_) {
+        return;
+    }
+    plan_.later_limits = later_limits_->changes();
+    if (const auto& error = later_limits_->error()) {
+        plan_.warnings.push_back(
+            "limits on gateways may be older than the backup's end, so check them with `fulmar status`: " +
+            error->message);
     }
 }
 

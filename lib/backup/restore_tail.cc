@@ -67,6 +67,9 @@ cluster::BranchPlan plan_tail(
     if (plan.cluster.is_sequencer && plan.begin.position > 0) {
         tail.entries.push_back(sequencer::released_entry(stamp, plan.begin));
     }
+    for (const auto& [names, rate] : plan.later_limits) {
+        tail.entries.push_back(sequencer::limited_entry(stamp, names.first, names.second, rate));
+    }
     for (const std::string& name : plan.cut.backups) {
         tail.entries.push_back(awaited_claim(tail, name, plan.begin));
     }

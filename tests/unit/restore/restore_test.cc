@@ -292,16 +292,18 @@ TEST_CASE("a restore warns of a snapshot that may have been withdrawn in a later
     }
 }
 
-TEST_CASE("a restore names the limits that it drops") {
+TEST_CASE("a restore keeps the latest limits that the backup has") {
     Busy made;
     const auto limit = [&made](std::string_view name, std::string_view application, std::int64_t rate) {
         made.append_entry(sequencer::limited_entry(made.stamp(), name, application, rate));
     };
     limit("kept", "", 5);
     limit("lowered", "", 9);
+    limit("lifted", "", 7);
     const RestoreRequest request{.to = number(made.order.index())};
     limit("lowered", "", 1);
     limit("removed", "", 3);
+    limit("lifted", "", sequencer::kNoLimit);
     (void)made.end_piece();
     SUBCASE("the log has them all") {}
     SUBCASE("a member's snapshot has some") {
@@ -311,14 +313,16 @@ TEST_CASE("a restore names the limits that it drops") {
     limit("tenant", "bank", 0);
     const std::string last = made.end_piece();
 
-    const std::vector<std::string> warnings = plan_of(made, request)->warnings;
-    REQUIRE(warnings.size() == 2);
-    CHECK_MESSAGE(warnings[0].ends_with("sequencer limit lowered --rate 1`"), warnings[0]);
-    CHECK_MESSAGE(warnings[1].ends_with("sequencer limit tenant --rate 0 --to bank`"), warnings[1]);
-    CHECK(plan_of(made, {.to = kEnd})->warnings.empty());
+    MemoryDisk disk;
+    REQUIRE(restore_onto(made, request, {&disk}));
+    const sequencer::Claims::Limits latest{{{"kept", ""}, 5}, {{"lowered", ""}, 1}, {{"tenant", "bank"}, 0}};
+    CHECK(Found(disk).state.claims().limits() == latest);
+    CHECK(plan_of(made, request)->warnings.empty());
+    CHECK(plan_of(made, {.to = kEnd})->later_limits.empty());
 
     damage(made.disk, last);
-    CHECK(plan_of(made, request)->warnings.at(0).find("cannot be listed") != std::string::npos);
+    CHECK(plan_of(made, request)->warnings.at(0).starts_with("limits on gateways may be older"));
+    CHECK(plan_of(made, request)->later_limits.at({"lowered", ""}) == 1);
 }
 
 TEST_CASE("an entry without an index belongs to the index after it") {
