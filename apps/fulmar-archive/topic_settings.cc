@@ -108,7 +108,7 @@ void add_topics(config::SettingTable& table, drivers::ArchiveOptions& options) {
     table.add({"topic-writer-role"}, options.server.topic_writer_role,
         config::Maybe<config::Words<LinkRole>>{{kWriterRoles}, "unset"},
         "With encrypted links, the least role that may write to topics: reader, gateway, operator or member. "
-        "Members always may. Unless it is set, readers may too");
+        "Members always may. Unless it is set, gateways and operators may");
     table.add({"require-checksums"}, options.server.requires_checksums, config::Switch{},
         "A topic's readers get a gap where a .crc file is lost. Otherwise they get those messages unchecked");
 }

@@ -157,9 +157,11 @@ void add_links(SettingTable& table, DriverSettings& s) {
             "With secure-dir: require refuses plain packets. A running deployment gets there by accept, which "
             "only answers sealed, and then send, which still takes plain packets.")
         .defaults_to("require");
-    table.add({"secure-peer"}, s.link_peer, Text{},
-        "With secure-dir: the role or name that the other end of a channel without peer= must have. Every role "
-        "but a tenant counts as a reader.");
+    table
+        .add({"secure-peer"}, s.link_peer, Text{},
+            "With secure-dir: the role or name that the other end of a channel without peer= must have. Every role "
+            "but a tenant counts as a reader.")
+        .defaults_to("reader for publications, and !reader for subscriptions");
     table.add_switch({"secure-plain-channels"}, s.allows_plain_channels,
         "With secure-dir: let channels with ats=false, such as multicast, go in the clear.");
     table.add({"secure-key-lifetime"}, s.key_lifetime, Time{milliseconds(10), seconds(24 * 3600)},

@@ -72,7 +72,7 @@ Status check_links(const DriverSettings& s) {
         return refuse("secure", std::string(link_mode_name(*s.link_mode)),
             "needs a secure-dir, the folder with this driver's certificate");
     }
-    if (!port::PeerRule::is_valid(s.link_peer)) {
+    if (!s.link_peer.empty() && !port::PeerRule::is_valid(s.link_peer)) {
         return refuse("secure-peer", s.link_peer,
             "must be reader, gateway, operator, member, tenant or a name in lower case");
     }

@@ -67,7 +67,9 @@ Status choose_link(const ConductorServices& services, PendingAdd& add) {
     // Responses share their address, and each belongs to the peer that has asked for it.
     const bool is_response = !is_receiving(add) && params.is_response();
     if (!add.link.is_plain && !is_response) {
-        add.link.peer.text = params.peer.value_or(services.options.link_peer);
+        const std::string usual(is_receiving(add) ? port::kNoReader : link_role_name(LinkRole::kReader));
+        const std::string& of_driver = services.options.link_peer;
+        add.link.peer.text = params.peer.value_or(of_driver.empty() ? usual : of_driver);
     }
     add.link.dials = is_receiving(add) ? params.control.has_value()
                                        : !is_response && params.control_mode != config::ControlMode::kDynamic;

@@ -82,7 +82,8 @@ struct DriverOptions {
     bool allows_raw = false;  ///< raw publications; with sealed links required, raw subscriptions too
 
     // Of a driver with sealed links:
-    std::string link_peer = "reader";    ///< the port::PeerRule of channels without `peer=`
+    std::string
+        link_peer{};  ///< the port::PeerRule of channels without `peer=`; empty: a reader only receives
     bool allows_plain_channels = false;  ///< with `ats=false`
 
     /// Of publications to several receivers, where the channel does not say.

@@ -66,12 +66,12 @@ bool is_network(const ChannelUri& uri) {
 
 }  // namespace
 
-std::string for_every_role(const std::string& channel, bool has_links) {
+std::string admitting(std::string_view peer, const std::string& channel, bool has_links) {
     auto uri = ChannelUri::parse(channel);
     if (!has_links || !uri || !is_network(*uri) || uri->find("peer") || uri->find("ats") == "false") {
         return channel;
     }
-    uri->set("peer", link_role_name(LinkRole::kReader));
+    uri->set("peer", peer);
     return uri->text();
 }
 
@@ -174,7 +174,7 @@ ArchiveResult<std::string> replay_channel(std::string_view channel, const Record
     const auto linger = asked.find("linger");
     uri.set(
         "linger", linger ? std::string(*linger) : std::to_string(options.replay_linger_timeout.ns) + "ns");
-    return for_every_role(uri.text(), rights.is_sealed());
+    return admitting(link_role_name(LinkRole::kReader), uri.text(), rights.is_sealed());
 }
 
 }  // namespace fulmar::archive

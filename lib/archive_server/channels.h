@@ -17,9 +17,9 @@
 
 namespace fulmar::archive {
 
-/// Returns a channel that admits every role unless it says otherwise, whatever the driver's `secure-peer` is.
+/// Returns a channel with this `peer=` unless it says otherwise, whatever the driver's `secure-peer` is.
 /// That is for streams whose peers the archive judges itself.
-[[nodiscard]] std::string for_every_role(const std::string& channel, bool has_links);
+[[nodiscard]] std::string admitting(std::string_view peer, const std::string& channel, bool has_links);
 
 /// A recording subscription's channel.
 struct RecordingChannel {

@@ -6,6 +6,7 @@
 #include "archive_server/channels.h"
 #include "base/assert.h"
 #include "config/channel_uri.h"
+#include "port/peer_rule.h"
 
 namespace fulmar::archive {
 
@@ -141,8 +142,11 @@ ArchiveResult<std::int64_t> Recordings::begin(Asker asker, const StartRequest& r
         }
     };
     handlers.on_unavailable_image = [this](Image& image) { forget(image); };
+    const bool takes_readers = context_.options.topic_writer_role == LinkRole::kReader &&
+                               request.owner != nullptr && !request.owner->why_kept().empty();
     if (const Status asked = subscriber.subscription.ask(context_.client,
-            for_every_role(channel->subscribed, context_.has_links() && !request.sender.empty()),
+            admitting(takes_readers ? link_role_name(LinkRole::kReader) : port::kNoReader,
+                channel->subscribed, context_.has_links() && (takes_readers || !request.sender.empty())),
             request.stream_id, std::move(handlers));
         !asked) {
         subscribers_.pop_back();

@@ -1,6 +1,7 @@
 #include "archive_server/rights.h"
 
 #include "client/link_state.h"
+#include "port/peer_rule.h"
 
 namespace fulmar::archive {
 namespace {
@@ -61,8 +62,14 @@ std::string Rights::why_not(std::uint16_t template_id) const {
 }
 
 std::string Rights::why_no_writer(std::optional<LinkRole> least) const {
-    if (!least || peer.acts_as(*least)) {
+    if (least ? peer.acts_as(*least) : port::PeerRule{std::string(port::kNoReader)}.admits(peer)) {
         return "";
+    }
+    if (!least) {
+        return "unauthorised action: " + peer.name + " has the role " +
+               std::string(link_role_name(peer.role)) +
+               ", which only receives: write from a gateway's driver, or set the archive's topic-writer-role to "
+               "reader; see \"A reader only receives\" in CHANGELOG.md";
     }
     return "unauthorised action: " + peer.name + " has the role " + std::string(link_role_name(peer.role)) +
            ", and the archive's topic-writer-role is " + std::string(link_role_name(*least)) +

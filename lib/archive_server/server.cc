@@ -89,8 +89,9 @@ void Server::subscribe(const std::string& channel, std::int32_t stream_id) {
         assembler_.remove_session(client::assembly_id(image));
         sessions_.on_image_gone(image.correlation_id());
     };
-    if (const Status asked = streams_.emplace_back().ask(
-            context_.client, for_every_role(channel, context_.has_links()), stream_id, std::move(handlers));
+    if (const Status asked = streams_.emplace_back().ask(context_.client,
+            admitting(link_role_name(LinkRole::kReader), channel, context_.has_links()), stream_id,
+            std::move(handlers));
         !asked) {
         error_ = asked.error();
     }

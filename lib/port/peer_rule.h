@@ -17,17 +17,23 @@ namespace fulmar::port {
 
 /// The rule that admits everybody with a role, also tenants.
 inline constexpr std::string_view kEveryPeer = "**";
+/// The rule that admits gateways, operators and members. A subscription has it unless something names
+/// another.
+inline constexpr std::string_view kNoReader = "!reader";
 
 struct PeerRule {
-    /// A role, a pattern or kEveryPeer. Every role but a tenant acts as a reader.
+    /// A role, a pattern, kEveryPeer or kNoReader. Every role but a tenant acts as a reader.
     std::string text = "reader";
 
     bool operator==(const PeerRule&) const = default;
 
     [[nodiscard]] static bool is_valid(std::string_view text) {
-        return find_link_role(text) || is_peer_pattern(text);
+        return find_link_role(text) || text == kNoReader || is_peer_pattern(text);
     }
     [[nodiscard]] bool admits(const LinkPeer& peer) const {
+        if (text == kNoReader) {
+            return peer.role != LinkRole::kReader && peer.acts_as(LinkRole::kReader);
+        }
         const auto role = find_link_role(text);
         return role ? peer.acts_as(*role) : text == kEveryPeer || matches_peer_pattern(text, peer.name);
     }

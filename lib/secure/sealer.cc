@@ -168,7 +168,7 @@ inline bool Sealer::open_sealed(Instant now, Station& station, port::RxPacket& p
         return false;
     }
     FULMAR_SIM_ASSERT(
-        station.request.peer.admits(*peer), "a path leads only to a peer that its channel admits");
+        admits(station, *keys->link->facts), "a path leads only to a peer that its channel admits");
     key.window.add(counter);  // Only now, or a copy from another address would spoil its original.
     path->second.heard = now;
     path->second.idle_sweeps = 0;

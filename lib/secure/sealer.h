@@ -110,6 +110,8 @@ class Sealer {
         Instant now, Station& station, const port::Endpoint& source, Keys& keys, Side side, Bytes bytes);
     void on_proof(Instant now, Station& station, const port::Endpoint& source, Keys& keys, Side side);
     void challenge(Instant now, Station& station, const port::RxPacket& packet, Keys& keys, Side side);
+    [[nodiscard]] bool admits(const Station& station, const LinkFacts& link) const;
+    void refuse_peer(Instant now, const Station& station, const port::Endpoint& source, const LinkPeer* peer);
     void join(
         Instant now, Station& station, const port::Endpoint& address, Path& path, const Path::Answer& answer);
     void join_awaiting(Instant now);

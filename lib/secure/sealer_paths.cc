@@ -188,15 +188,30 @@ void Sealer::on_answer(
     }
 }
 
+/// A reader's driver takes its own programs' streams, which could use shared memory instead.
+bool Sealer::admits(const Station& station, const LinkFacts& link) const {
+    const port::PeerRule& rule = station.request.peer;
+    return rule.admits(*link.peer) || (rule.text == port::kNoReader && link.run == run_);
+}
+
+void Sealer::refuse_peer(
+    Instant now, const Station& station, const port::Endpoint& source, const LinkPeer* peer) {
+    const std::string& rule = station.request.peer.text;
+    refuse(now, LinkRefusal::kWrongPeer, source, peer,
+        "peer=" + rule +
+            (rule == port::kNoReader && peer->role == LinkRole::kReader
+                    ? "; see \"A reader only receives\" in CHANGELOG.md"
+                    : ""));
+}
+
 /// Gives a dialled path the link of the run that has answered.
 void Sealer::join(
     Instant now, Station& station, const port::Endpoint& address, Path& path, const Path::Answer& answer) {
     const auto link = find_link(answer.run);
     FULMAR_SIM_ASSERT(station.request.dials, "an answering binding knows an address only from a proof");
-    if (!station.request.peer.admits(*link->facts->peer)) {
+    if (!admits(station, *link->facts)) {
         if (!station.is_tentative) {
-            refuse(now, LinkRefusal::kWrongPeer, address, link->facts->peer,
-                "peer=" + station.request.peer.text);
+            refuse_peer(now, station, address, link->facts->peer);
         }
         return;
     }
@@ -249,11 +264,11 @@ void Sealer::send_held(Instant now, Station& station, const port::Endpoint& addr
 /// A packet with a right tag has come from an address that is not known to be its sealer's.
 void Sealer::challenge(Instant now, Station& station, const port::RxPacket& packet, Keys& keys, Side side) {
     const LinkPeer* peer = keys.link->facts->peer;
-    const bool is_admitted = station.request.peer.admits(*peer);
+    const bool is_admitted = admits(station, *keys.link->facts);
     if (is_admitted) {
         refuse(now, LinkRefusal::kWrongAddress, packet.source, peer);
     } else {
-        refuse(now, LinkRefusal::kWrongPeer, packet.source, peer, "peer=" + station.request.peer.text);
+        refuse_peer(now, station, packet.source, peer);
     }
     if (packet.length >= Signal::kBytes + kSealingBytes && (!station.request.dials || !is_admitted)) {
         signal(now, station, packet.source, keys, side,
@@ -289,8 +304,8 @@ void Sealer::on_signal(
 /// over would get the rest of another peer's answers.
 void Sealer::on_proof(Instant now, Station& station, const port::Endpoint& source, Keys& keys, Side side) {
     const LinkPeer* peer = keys.link->facts->peer;
-    if (!station.request.peer.admits(*peer)) {
-        refuse(now, LinkRefusal::kWrongPeer, source, peer, "peer=" + station.request.peer.text);
+    if (!admits(station, *keys.link->facts)) {
+        refuse_peer(now, station, source, peer);
         return signal(now, station, source, keys, side, {Signal::Type::kWrongPeer});
     }
     Path* path = station.find(source);

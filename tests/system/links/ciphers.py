@@ -9,7 +9,7 @@ from links_rig import LinksTest
 class Ciphers(LinksTest):
     def setUp(self):
         super().setUp()
-        self.fast = self.linked(self.folder('fast.reader.test'))
+        self.fast = self.linked(self.folder('fast.gateway.test'))
         self.fast.await_log('cipher: intel-ipsec-mb')
 
     def libraries(self, make):
@@ -20,7 +20,7 @@ class Ciphers(LinksTest):
         return {'LD_LIBRARY_PATH': str(folder)}
 
     def check_openssl(self, why, *args, env=None):
-        slow = self.linked(self.folder('slow.reader.test'), *args, env=env)
+        slow = self.linked(self.folder('slow.gateway.test'), *args, env=env)
         slow.await_log('cipher: OpenSSL 3', why)
         self.stream(self.fast, slow).check(20)
         self.stream(slow, self.fast).check(20)

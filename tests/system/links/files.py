@@ -111,7 +111,7 @@ class WhileItRuns(LinksTest):
                 ours.await_log(words)
                 stream.check()
                 if words == 'key.pem':
-                    self.stream(self.linked(self.folder('new.reader.test')), ours).check()
+                    self.stream(self.linked(self.folder('new.gateway.test')), ours).check()
                 for file, content in good.items():
                     replace(folder / file, content)
                 self.await_in_force(ours)

@@ -66,7 +66,7 @@ class Failover(RolesTest):
             self.start([FULMAR, 'pub', '--dir', forger.dir, '--stream', FEED, '--message', 'forged', '--count', 10**6,
                         '--timeout', 60, '--channel', f'aeron:udp?control={port}|control-mode=dynamic|session-id=7107'])
             # It would work on a subscription that admits everybody.
-            careless = own.fulmar('sub', '--channel', self.feed(leader), '--stream', FEED, '--count', 1)
+            careless = own.fulmar('sub', '--channel', self.feed(leader) + '|peer=reader', '--stream', FEED, '--count', 1)
             self.assertEqual(careless.stdout, 'forged\n', careless.output())
             careful = self.start([FULMAR, 'sub', '--dir', stock.dir, '--channel', self.feed(leader), '--stream', FEED])
             self.await_refusal(stock.dir, f'refused forger.reader.test at {port}', 'peer=member')
