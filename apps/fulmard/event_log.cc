@@ -8,6 +8,7 @@
 
 #include "apps/watch/history_record.h"
 #include "base/printable.h"
+#include "drivers/files/own_files.h"
 #include "drivers/memory_map/user_path.h"
 #include "drivers/output/output.h"
 #include "drivers/workers/start_thread.h"
@@ -40,6 +41,7 @@ EventLog::EventLog(const EventLogOptions& options, std::vector<std::string>& not
             "event log: " + name + " is not logged; the log has Aeron's CMD_IN_ and CMD_OUT_ events");
     }
     if (!events_.empty() && !options.file.empty()) {
+        drivers::make_file(options.file);
         file_.reset(std::fopen(options.file.c_str(), "ae"));
         if (file_ == nullptr) {
             notes.push_back(fmt::format("event log: cannot open {}: {}; the events go to standard output",

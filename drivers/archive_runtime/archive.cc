@@ -30,6 +30,7 @@
 #include "drivers/driver_runtime/agent_runner.h"
 #include "drivers/driver_runtime/media_driver.h"
 #include "drivers/driver_runtime/unused_settings.h"
+#include "drivers/files/own_files.h"
 #include "drivers/memory_map/file_memory_map.h"
 #include "drivers/memory_map/system_clock.h"
 #include "drivers/storage_fault/fault_storage.h"
@@ -288,8 +289,7 @@ bool RunningArchive::reload(const Result<ArchiveOptions>& fresh) {
 
 Status RunningArchive::open_directory() {
     const std::string& directory = options_.archive_dir;
-    std::error_code failed;
-    std::filesystem::create_directories(directory, failed);
+    std::error_code failed = make_folders(directory);
     if (failed) {
         return fail(ErrorCode::kGeneric, "cannot make " + directory + ": " + failed.message());
     }
@@ -326,9 +326,7 @@ archive::MarkFile::Owner RunningArchive::mark_owner() const {
 /// After the driver: the mark file may be in its directory, which it clears when it starts.
 Status RunningArchive::open_mark() {
     const std::string& directory = mark_directory();
-    std::error_code failed;
-    std::filesystem::create_directories(directory, failed);
-    if (failed) {
+    if (const std::error_code failed = make_folders(directory)) {
         return fail(ErrorCode::kGeneric, "cannot make " + directory + ": " + failed.message());
     }
     FULMAR_TRY(mark, archive::MarkFile::create(directory, options_.server, mark_owner(), memory_, clock_));
@@ -500,12 +498,6 @@ Status RunningArchive::start_server() {
     description_.push_back("recordings: " + std::to_string(server_->catalog().size()));
     for (const archive::TopicSettings& topic : options_.server.topics) {
         description_.push_back("topic: " + topic.name + " on " + topic.channel);
-    }
-    if (listener_ && !options_.server.topics.empty() && !options_.server.topic_writer_role &&
-        client::link_mode(client_->counters()) != layout::LinkMode::kOff) {
-        listener_({ErrorCode::kGeneric,
-            "warning: the role reader may write to topics, because topic-writer-role is not set: set it to "
-            "gateway, or to reader if you want that"});
     }
     for (const std::string& address : server_->control_addresses()) {
         description_.push_back("control: " + address);

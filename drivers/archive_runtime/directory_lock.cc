@@ -10,6 +10,7 @@
 #include <system_error>
 #include <unistd.h>
 
+#include "drivers/files/own_files.h"
 #include "drivers/storage_file/directory.h"
 
 namespace fulmar::drivers {
@@ -17,13 +18,13 @@ namespace {
 
 /// Returns the descriptor, or -1 with errno set.
 int open_lock_file(const std::string& directory, const std::string& path) {
-    if (const int fd = ::open(path.c_str(), O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, 0644); fd >= 0) {
+    if (const int fd = ::open(path.c_str(), O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, kOwnFileMode); fd >= 0) {
         if (const auto opened = Directory::open(directory)) {
             give_to_owner(opened->fd(), fd);
         }
         return fd;
     }
-    const int fd = ::open(path.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0644);
+    const int fd = ::open(path.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, kOwnFileMode);
     // A file that another user has left can still be locked.
     const bool is_foreign = fd < 0 && errno == EACCES && ::access(directory.c_str(), W_OK) == 0;
     return is_foreign ? ::open(path.c_str(), O_RDONLY | O_CLOEXEC) : fd;
@@ -54,6 +55,7 @@ Result<DirectoryLock> DirectoryLock::take(const std::string& directory, const st
                                      (length > 0 ? " (process " + std::string(owner.data()) + ")" : "") +
                                      ": stop it first; two processes cannot share a directory");
     }
+    close_to_others(directory);
     const std::string pid = std::to_string(::getpid());
     if (::ftruncate(fd, 0) != 0 || ::pwrite(fd, pid.data(), pid.size(), 0) < 0) {
         // The lock holds all the same; only the message of who comes next is poorer.

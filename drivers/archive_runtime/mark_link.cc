@@ -3,6 +3,8 @@
 #include <filesystem>
 #include <fstream>
 
+#include "drivers/files/own_files.h"
+
 namespace fulmar::drivers {
 
 namespace fs = std::filesystem;
@@ -31,6 +33,7 @@ Status write_mark_link(const std::string& archive_dir, const std::string& mark_d
         return fail(ErrorCode::kGeneric, mark_dir + ": " + failed.message());
     }
     fs::remove(link, failed);  // It may be another user's.
+    make_file(link);
     std::ofstream file(link, std::ios::trunc);
     file << target.string();
     file.close();

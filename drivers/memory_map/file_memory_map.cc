@@ -23,6 +23,7 @@
 #include "base/bytes.h"
 #include "base/owning_process.h"
 #include "drivers/files/descriptor.h"
+#include "drivers/files/own_files.h"
 #include "drivers/memory_map/cgroups.h"
 #include "drivers/memory_map/mapped_files.h"
 #include "drivers/memory_map/system_wakeups.h"
@@ -32,9 +33,6 @@ namespace fulmar::drivers {
 
 namespace {
 
-// Readable and writable for whom the umask lets: driver and clients may run as different users of a group.
-constexpr mode_t kFileMode = 0666;
-constexpr mode_t kDirectoryMode = 0777;
 constexpr std::size_t kPageBytes = 4096;  // the smallest
 
 /// It is here because every program that shares memory with a driver links this file.
@@ -192,7 +190,7 @@ Result<std::unique_ptr<port::Mapping>> FileMemoryMap::create_file(
     if (length <= 0) {
         return fail(ErrorCode::kGeneric, "cannot create " + path + ": length " + std::to_string(length));
     }
-    Descriptor fd(::open(path.c_str(), O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC | O_NOFOLLOW, kFileMode));
+    Descriptor fd(::open(path.c_str(), O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC | O_NOFOLLOW, kOwnFileMode));
     if (fd.get() < 0) {
         return fail_errno("cannot create", path, errno);
     }
@@ -248,6 +246,12 @@ Result<std::unique_ptr<port::Mapping>> FileMemoryMap::create_file(
 
 Result<std::unique_ptr<port::Mapping>> FileMemoryMap::open(const std::string& path, bool writable) {
     const Descriptor fd(::open(path.c_str(), (writable ? O_RDWR : O_RDONLY) | O_CLOEXEC | O_NONBLOCK));
+    if (fd.get() < 0 && errno == EACCES) {
+        return fail(ErrorCode::kGeneric,
+            "cannot open " + path +
+                ": Permission denied: run as its owner, or join its group, which can write if the "
+                "owner's umask is 007; see \"Files are closed to other users\" in CHANGELOG.md");
+    }
     if (fd.get() < 0) {
         return fail_errno("cannot open", path, errno);
     }
@@ -281,22 +285,11 @@ bool FileMemoryMap::exists(const std::string& path) {
 }
 
 Status FileMemoryMap::make_directory(const std::string& path) {
-    const auto as_path = std::filesystem::path(path);
-    std::error_code error;
-    if (as_path.has_parent_path()) {
-        std::filesystem::create_directories(as_path.parent_path(), error);
-        if (error) {
-            return fail_errno("cannot create directory", as_path.parent_path().string(), error.value());
-        }
+    if (const std::error_code error = make_folders(path)) {
+        return fail_errno("cannot create directory", path, error.value());
     }
-    if (::mkdir(path.c_str(), kDirectoryMode) == 0) {
-        return Done{};
-    }
-    const int reason = errno;
-    if (reason == EEXIST && std::filesystem::is_directory(as_path, error)) {
-        return Done{};
-    }
-    return fail_errno("cannot create directory", path, reason);
+    close_to_others(path);
+    return Done{};
 }
 
 Status FileMemoryMap::remove_directory(const std::string& path) {

@@ -11,14 +11,13 @@
 #include <vector>
 
 #include "drivers/files/descriptor.h"
+#include "drivers/files/own_files.h"
 #include "drivers/memory_map/system_blocker.h"
 
 namespace fulmar::drivers {
 
 namespace {
 
-/// As for the driver's other files, the umask decides who may use it.
-constexpr mode_t kPipeMode = 0666;
 constexpr int kPipeBytes = 4096;
 
 Unexpected<Error> pipes_failure(const std::string& what, const std::string& path) {
@@ -144,7 +143,7 @@ class SystemWakeups final : public port::Wakeups {
     [[nodiscard]] Status create_pipes(const std::string& folder, std::size_t count) override {
         for (std::size_t seat = 0; seat < count; ++seat) {
             const std::string path = folder + "/" + std::to_string(seat);
-            if (::mkfifo(path.c_str(), kPipeMode) != 0) {
+            if (::mkfifo(path.c_str(), kOwnFileMode) != 0) {
                 return pipes_failure("make the pipe", path);
             }
         }

@@ -9,6 +9,8 @@
 #include <system_error>
 #include <unistd.h>
 
+#include "drivers/files/own_files.h"
+
 namespace fulmar::drivers {
 namespace {
 
@@ -35,7 +37,7 @@ Result<std::shared_ptr<DiskFile>> DiskFile::open(const std::string& path) {
 }
 
 Result<std::shared_ptr<DiskFile>> DiskFile::create(const std::string& path) {
-    const int fd = ::open(path.c_str(), O_RDWR | O_CREAT | O_TRUNC | O_CLOEXEC, 0644);
+    const int fd = ::open(path.c_str(), O_RDWR | O_CREAT | O_TRUNC | O_CLOEXEC, kOwnFileMode);
     if (fd < 0) {
         return file_error("write", path);
     }

@@ -12,6 +12,7 @@
 #include <utility>
 
 #include "base/hex.h"
+#include "drivers/files/own_files.h"
 #include "drivers/memory_map/user_path.h"
 #include "drivers/workers/start_thread.h"
 
@@ -69,12 +70,12 @@ void remove_unfinished(const std::string& folder) {
 
 Result<std::unique_ptr<SnapshotFolder>> SnapshotFolder::lock(std::string_view given) {
     FULMAR_TRY(path, expand_home(given));
-    std::error_code error;
-    std::filesystem::create_directories(path, error);
+    std::error_code error = make_folders(path);
     if (error) {
         return fail(
             ErrorCode::kGeneric, "cannot create the folder for snapshots " + path + ": " + error.message());
     }
+    close_to_others(path);
     const int fd = ::access(path.c_str(), R_OK | W_OK | X_OK) == 0
                        ? ::open(path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC)
                        : -1;

@@ -14,14 +14,13 @@
 #include <unistd.h>
 #include <utility>
 
+#include "drivers/files/own_files.h"
+
 namespace fulmar::drivers {
 
 namespace {
 
 using Code = port::StorageCompletion::Code;
-
-// Readable and writable for whom the umask lets.
-constexpr mode_t kFileMode = 0666;
 
 Code code_of(int error) {
     switch (error) {
@@ -161,7 +160,8 @@ SystemOutcome Directory::open_file(const std::string& name, OpenFile& out) const
 }
 
 SystemOutcome Directory::create_file(const std::string& name, std::uint64_t length, OpenFile& out) const {
-    const int fd = ::openat(fd_, name.c_str(), O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC | O_NOFOLLOW, kFileMode);
+    const int fd =
+        ::openat(fd_, name.c_str(), O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC | O_NOFOLLOW, kOwnFileMode);
     if (fd < 0) {
         return SystemOutcome::failed("cannot create " + name, errno);
     }
@@ -197,8 +197,7 @@ SystemOutcome Directory::rename(const std::string& name, const std::string& new_
 SystemOutcome Directory::replace(const std::string& name, const std::string& new_name) const {
     const bool enters = new_name.starts_with(port::kOldCopyFolder);
     const bool uses_folder = enters || name.starts_with(port::kOldCopyFolder);
-    if (enters && ::mkdirat(fd_, subfolder().c_str(), S_IRWXU | S_IRWXG | S_IRWXO) == 0 &&
-        ::fsync(fd_) != 0) {
+    if (enters && ::mkdirat(fd_, subfolder().c_str(), kOwnFolderMode) == 0 && ::fsync(fd_) != 0) {
         return SystemOutcome::failed("cannot make " + subfolder(), errno);
     }
     const Directory folder(uses_folder ? open_subfolder(fd_) : -1, use_);

@@ -25,6 +25,8 @@ test('lint api reference', find_program('python3'), args: [files('../../scripts/
 # Pages and the texts that users read avoid a few words that are always wrong.
 test('lint wording', find_program('python3'), args: files('../../scripts/checks/wording.py'), env: lint_env, suite: of_sources,
     timeout: 120)
+# No program makes a file for other users.
+test('lint modes', find_program('python3'), args: files('../../scripts/checks/modes.py'), env: lint_env, suite: of_sources)
 # No program decides by an error's words.
 test('lint error words', find_program('python3'), args: files('../../scripts/checks/error_words.py'), env: lint_env, suite: of_sources)
 # The READMEs list each decision, folder and schema.

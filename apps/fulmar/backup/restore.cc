@@ -22,6 +22,7 @@
 #include "backup/restore_room.h"
 #include "backup/restore_survey.h"
 #include "drivers/archive_runtime/directory_lock.h"
+#include "drivers/files/own_files.h"
 #include "drivers/memory_map/user_path.h"
 #include "raft/given_up_disks.h"
 
@@ -148,8 +149,8 @@ struct LockedDirectory {
 using DiskGrowth = std::map<dev_t, std::int64_t>;
 
 Result<LockedDirectory> lock_empty_directory(const std::string& dir, std::uint64_t room, DiskGrowth& growth) {
-    std::error_code failed;
-    if (std::filesystem::create_directories(dir, failed); failed) {
+    std::error_code failed = drivers::make_folders(dir);
+    if (failed) {
         return fail(ErrorCode::kGeneric, failed.message());
     }
     FULMAR_TRY(storage, ArchiveStorage::open(dir, false));

@@ -21,6 +21,7 @@
 #include "base/looks.h"
 #include "config/advice_text.h"
 #include "drivers/archive_runtime/directory_lock.h"
+#include "drivers/files/own_files.h"
 #include "drivers/flags/number_flags.h"
 #include "drivers/output/output.h"
 
@@ -158,7 +159,7 @@ Result<drivers::DirectoryLock> lock_backup(const std::string& dir) {
         return fail(ErrorCode::kGeneric,
             dir + " is the directory of a member or an archive: give the backup one of its own");
     }
-    std::filesystem::create_directories(dir, failed);
+    failed = drivers::make_folders(dir);
     if (failed) {
         return fail(ErrorCode::kGeneric,
             "cannot create " + dir + ": " + failed.message() + ": name a directory that this user may write");

@@ -21,6 +21,7 @@
 #include "config/protocol_limits.h"
 #include "config/setting_forms.h"
 #include "drivers/archive_runtime/directory_lock.h"
+#include "drivers/files/own_files.h"
 #include "drivers/memory_map/file_memory_map.h"
 
 namespace fulmar::cli {
@@ -186,8 +187,8 @@ Status write_import(const ImportOptions& options, AeronMember member) {
         return fail(ErrorCode::kGeneric,
             "it is inside an old directory, which must stay as it is: give another --dir");
     }
-    std::error_code failed;
-    if (std::filesystem::create_directories(options.dir, failed); failed) {
+    std::error_code failed = drivers::make_folders(options.dir);
+    if (failed) {
         return fail(ErrorCode::kGeneric, failed.message());
     }
     const auto is_no_lock = [](const auto& entry) {

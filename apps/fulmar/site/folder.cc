@@ -15,6 +15,7 @@
 #include "backup/sha256.h"
 #include "base/hex.h"
 #include "config/input_limits.h"
+#include "drivers/files/own_files.h"
 #include "drivers/files/whole_file.h"
 
 namespace fulmar::site {
@@ -45,13 +46,13 @@ Status with_scratch(const fs::path& parent, const std::map<std::string, Blob>& f
         return cannot("write into", parent);
     }
     const fs::path top(path);
-    std::error_code ignored;  // The write then fails.
     Status done = Done{};
     for (const auto& [name, file] : files) {
-        fs::create_directories((top / name).parent_path(), ignored);
+        (void)drivers::make_folders((top / name).parent_path());  // The write then fails.
         done = done ? write_synced(top / name, *file.bytes, file.is_program ? 0700 : 0600) : done;
     }
     done = done ? use(top) : done;
+    std::error_code ignored;
     fs::remove_all(top, ignored);
     return done;
 }
@@ -227,7 +228,7 @@ Status Folder::move_in(const fs::path& scratch) const {
             FULMAR_TRY_VOID(replace_linked(real, written_.at(name)));
             continue;
         }
-        fs::create_directories((root_ / name).parent_path(), ignored);
+        (void)drivers::make_folders((root_ / name).parent_path());
         if (::rename((scratch / name).c_str(), (root_ / name).c_str()) != 0) {
             return cannot("replace", root_ / name);
         }

@@ -1,7 +1,7 @@
 # What members permit each role, and their sealed links to clients.
 roles_peer = executable('roles_peer', link_args: main_is.format('roles_peer'), kwargs: peer)
 system_env.set('ROLES_PEER', roles_peer.full_path())
-foreach name : ['access', 'failover', 'logins', 'rights', 'rounds', 'starting', 'tenants', 'through_nat']
+foreach name : ['access', 'failover', 'logins', 'other_users', 'rights', 'rounds', 'starting', 'tenants', 'through_nat']
     test('system roles ' + name.replace('_', ' '), system_python,
         args: files(name + '.py'), env: system_env,
         depends: [fulmard_exe, fulmar_exe, fulmar_node_exe, fulmar_archive_exe, sequencer_peer, roles_peer],

@@ -1,0 +1,47 @@
+/// Makes folders and files that are closed to other users. The umask decides about the group.
+/// threads: any; blocks on the file system.
+#pragma once
+
+#include <cerrno>
+#include <fcntl.h>
+#include <filesystem>
+#include <sys/stat.h>
+#include <system_error>
+#include <unistd.h>
+
+#include "drivers/files/descriptor.h"
+
+namespace fulmar::drivers {
+
+inline constexpr mode_t kOwnFileMode = 0660;
+inline constexpr mode_t kOwnFolderMode = 0770;
+
+/// Makes the folder and those above it, as far as they are missing.
+[[nodiscard]] inline std::error_code make_folders(const std::filesystem::path& path) {
+    std::error_code error = std::make_error_code(std::errc::invalid_argument);
+    std::filesystem::path above;
+    for (const std::filesystem::path& part : path) {
+        above /= part;
+        const int reason = ::mkdir(above.c_str(), kOwnFolderMode) == 0 ? 0 : errno;
+        if (!std::filesystem::is_directory(above, error)) {
+            return {reason == EEXIST ? ENOTDIR : reason, std::generic_category()};
+        }
+    }
+    return error;
+}
+
+/// Closes a folder of this user, and so the open files of earlier releases in it. A sticky one, such as /tmp,
+/// is meant for everybody.
+inline void close_to_others(const std::filesystem::path& folder) {
+    if (struct stat facts{}; ::stat(folder.c_str(), &facts) == 0 && facts.st_uid == ::geteuid() &&
+                             (facts.st_mode & S_ISVTX) == 0 && (facts.st_mode & S_IRWXO) != 0) {
+        (void)::chmod(folder.c_str(), facts.st_mode & ~mode_t{S_IFMT | S_IRWXO});
+    }
+}
+
+/// Makes the file if it is missing, since a stream would make it for everybody. The stream reports a failure.
+inline void make_file(const std::filesystem::path& path) {
+    const Descriptor made(::open(path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, kOwnFileMode));
+}
+
+}  // namespace fulmar::drivers
