@@ -58,15 +58,15 @@ StatusPage probe(const std::string& dir, const std::function<StatusPage(const me
     return judge(look_at(*driver));
 }
 
-/// Anybody may read an answer with the status 200, so with a token that one has no details.
-StatusPage verdict_page(const metrics::Look& look, bool has_token) {
+/// Anybody may read an answer with the status 200, so only a trusted reader gets its details.
+StatusPage verdict_page(const metrics::Look& look, bool is_trusted) {
     const std::optional<health::Verdict> verdict = verdict_at(look);
     if (!verdict) {
         const std::string why = metrics::why_member_is_not_ready(look);
         return {
             .status = 503, .text = (why.empty() ? "no member of a cluster uses this driver" : why) + "\n"};
     }
-    const bool is_brief = has_token && !verdict->is_stopped();
+    const bool is_brief = !is_trusted && !verdict->is_stopped();
     return {.status = verdict->is_stopped() ? 503 : 200,
         .text = (is_brief ? headline_of(*verdict) : line_of(*verdict, {})) + "\n"};
 }
@@ -199,7 +199,7 @@ void add_settings(config::SettingTable& table, HttpOptions& options) {
     table
         .add({"http-token-file"}, options.token_file, drivers::ProtectingPath{"the pages may be open to all"},
             "File with the token that readers of these pages have to send as `Authorization: Bearer "
-            "TOKEN`. The probes /healthz, /readyz and /statusz need none")
+            "TOKEN`. Off loopback they need one. The probes /healthz, /readyz and /statusz need none")
         .defaults_to("none; with a secure-dir and off loopback, its file `token`");
 }
 
@@ -280,9 +280,9 @@ Result<std::unique_ptr<drivers::StatusServer>> serve_pages(
             [dir, why = std::move(why_not_ready)] {
                 return probe(dir, [&why](const metrics::Look& look) { return readiness_of(look, why); });
             }},
-        {"/statusz", [dir, has_token = !options.token.empty() || !security.secure_dir.empty()] {
+        {"/statusz", [dir](const drivers::PageRequest& request) {
              return probe(
-                 dir, [has_token](const metrics::Look& look) { return verdict_page(look, has_token); });
+                 dir, [&](const metrics::Look& look) { return verdict_page(look, request.is_trusted); });
          }}};
     for (const char* list : kOverviewLists) {
         pages[std::string("/api/") + list] = [monitor, list] {

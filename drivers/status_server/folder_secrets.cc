@@ -86,8 +86,7 @@ void FolderSecrets::read_token() {
     }
     if (std::exchange(warning_, warning) != warning && !word && options_.on_warning) {
         options_.on_warning(
-            (token().empty() ? "https serves only the probes: " : "the former token stays in force: ") +
-            warning);
+            (token().empty() ? "only the probes answer: " : "the former token stays in force: ") + warning);
     }
 }
 

@@ -21,6 +21,10 @@ constexpr std::size_t kWaitingMax = 16;
 static_assert(
     kWaitingMax < Connections::kOpenMax, "a probe must always find a connection that it may replace");
 
+constexpr const char* kNoToken =
+    "the pages need a token off loopback, so name a file with one word by --http-token-file, or by the tool's "
+    "--token-file; see \"The page needs a token\" in CHANGELOG.md";
+
 /// Takes the same time for all texts of one length.
 bool is_equal(std::string_view one, std::string_view other) {
     if (one.size() != other.size()) {
@@ -85,11 +89,12 @@ class StatusServer::Core {
         if (request.method != "GET" && request.method != "HEAD") {
             return StatusPage{.status = 405, .text = "These pages are read only. Use GET.\n"};
         }
-        const bool uses_folder = is_tls && !is_loopback_ && options_.token.empty();
+        const bool uses_folder = secrets_ != nullptr && !is_loopback_ && options_.token.empty();
         const std::string token = uses_folder ? secrets_->token() : options_.token;
-        const bool is_trusted = token.empty() ? !uses_folder : is_equal(request.token, token);
+        const bool is_trusted = token.empty() ? is_loopback_ : is_equal(request.token, token);
         const auto found = pages_.find(std::string(request.path));
-        const PageRequest asked{.query = std::string(request.query), .host = std::string(request.host)};
+        const PageRequest asked{
+            .query = std::string(request.query), .host = std::string(request.host), .is_trusted = is_trusted};
         if (found != pages_.end() && options_.open_paths.contains(found->first)) {
             StatusPage page = make_page(found->second, asked);
             if (page.status != 200 && !is_trusted) {
@@ -99,10 +104,14 @@ class StatusServer::Core {
         }
         if (!is_trusted && token.empty()) {
             return StatusPage{.status = 401,
-                .text = "This server has no token yet. Write the file `token` in its secure-dir.\n"};
+                .text = uses_folder
+                            ? "This server has no token yet. Write the file `token` in its secure-dir.\n"
+                            : std::string("Only the probes answer: ") + kNoToken + "\n"};
         }
         if (!is_trusted) {
-            return StatusPage{.status = 401, .text = "Send the token as 'Authorization: Bearer TOKEN'.\n"};
+            return StatusPage{.status = 401,
+                .text =
+                    "Send the token as 'Authorization: Bearer TOKEN'; see \"The page needs a token\" in CHANGELOG.md\n"};
         }
         if (found == pages_.end()) {
             std::string paths;
@@ -178,13 +187,15 @@ Result<std::unique_ptr<StatusServer>> StatusServer::start(const StatusServerOpti
                                              "; choose another address with --http HOST:PORT");
     }
     std::unique_ptr<FolderSecrets> secrets;
+    const bool needs_token = options.token.empty() && !(*connections)->is_loopback();
     if (const std::string& dir = options.security.secure_dir; !dir.empty()) {
-        const bool needs_token = options.token.empty() && !(*connections)->is_loopback();
         auto watched = FolderSecrets::watch({dir, needs_token, options.on_warning});
         if (!watched) {
             return fail(ErrorCode::kGeneric, "--http cannot serve TLS: " + watched.error().message);
         }
         secrets = *std::move(watched);
+    } else if (needs_token && options.on_warning) {
+        options.on_warning(std::string("only the probes answer: ") + kNoToken);
     }
     std::string url =
         (secrets != nullptr ? "https://" : "http://") + host + ":" + std::to_string((*connections)->port());

@@ -21,7 +21,7 @@ struct PageSecurity {
     /// It has the certificate, and the file `token`, which readers need unless the address is on loopback.
     /// Empty: there is no TLS.
     std::string secure_dir{};
-    /// Plain requests are answered as if there were no `secure_dir`, so that readers can change over.
+    /// Plain requests are answered too, so that readers can change over.
     bool takes_plain = true;
 
     bool operator==(const PageSecurity&) const = default;
@@ -29,7 +29,9 @@ struct PageSecurity {
 
 struct StatusServerOptions {
     std::string address;  ///< host:port, or a port on loopback. Port 0 is any that is free.
-    std::string token;    ///< what readers have to send as `Authorization: Bearer TOKEN`, if not empty
+    /// What readers have to send as `Authorization: Bearer TOKEN`. Without any, only loopback serves all
+    /// pages.
+    std::string token;
     /// These pages need no token and wait for no other page, so they have to be quick to make. A reader
     /// without the token learns that one has failed, but not why.
     std::set<std::string> open_paths{};
@@ -44,6 +46,7 @@ struct StatusServerOptions {
 struct PageRequest {
     std::string query{};
     std::string host{};
+    bool is_trusted = false;  ///< The reader has the token, or needs none.
 };
 
 /// A function that makes a page. It takes the PageRequest, or nothing.

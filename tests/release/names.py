@@ -149,7 +149,8 @@ class Outputs:
         dev = start([*inside, 'dev', '--json'])
         ready = dev.await_line('"ready"', 60)
         self.take('fulmar dev', ready)
-        self.take('GET /api/messages', read(json.loads(ready)['page'] + 'api/messages')[1])
+        page, _, token = json.loads(ready)['page'].partition('?token=')
+        self.take('GET /api/messages', read(page + 'api/messages', token)[1])
         dev.stop()
 
     def measurements(self):

@@ -53,6 +53,10 @@ Status run_dev(const DevOptions& options) {
     FULMAR_TRY(programs, programs_in(options.words));
     FULMAR_TRY(page, read_page_options(options.schemas));
     FULMAR_TRY(folder, DevFolder::open(options.size, options.is_fresh));
+    if (page.token.empty()) {
+        FULMAR_TRY(token, drivers::read_token_file(folder->token_file()));
+        page.token = std::move(token);
+    }
     const bool is_checked = folder->had_data() && !options.is_unchecked;
     for (const Program& program : is_checked ? programs : std::vector<Program>()) {
         FULMAR_TRY_VOID(check_against_log(program, *folder));

@@ -20,6 +20,7 @@
 #include "apps/watch/status_pages.h"
 #include "base/printable.h"
 #include "config/advice_text.h"
+#include "drivers/files/own_files.h"
 
 namespace fulmar::cli {
 
@@ -168,6 +169,7 @@ class DevCluster {
     }
 
     void add_daemon(Role role, const std::string& label, const std::string& log, Command words) {
+        drivers::make_file(log);
         processes_.emplace_back(role, label, Child::Options{std::move(words), SIGTERM, folder_->lock()})
             .log.open(log);
     }
@@ -290,8 +292,8 @@ class DevCluster {
 
     void announce(std::ptrdiff_t replicas) const {
         const bool is_plain = watch::page_security(folder_->driver_dir_of(asked_)).secure_dir.empty();
-        const std::string page =
-            fmt::format("{}://{}/", is_plain ? "http" : "https", folder_->address_of(asked_));
+        const std::string page = fmt::format("{}://{}/?token={}", is_plain ? "http" : "https",
+            folder_->address_of(asked_), page_options_.token);
         if (is_json_) {
             return print_object({{"ready", true}, {"cluster", folder_->cluster_file()},
                 {"members", folder_->size()}, {"replicas", replicas}, {"page", page}});

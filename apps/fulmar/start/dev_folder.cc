@@ -44,6 +44,11 @@ bool is_port_free(int type, int port) {
     return is_free;
 }
 
+std::string draw_word() {
+    std::random_device random;
+    return fmt::format("{:08x}{:08x}{:08x}{:08x}", random(), random(), random(), random());
+}
+
 Status write_private(const std::string& path, const std::string& text) {
     const std::string part = path + ".part";
     (void)::unlink(part.c_str());
@@ -171,9 +176,11 @@ Status DevFolder::choose_ports() {
 Status DevFolder::write_files() const {
     // The secret keeps other users out, and the programs of a folder whose ports this one has taken.
     if (!had_data_ || ::access(login_file().c_str(), R_OK) != 0) {
-        std::random_device random;
-        FULMAR_TRY_VOID(write_private(login_file(),
-            fmt::format("{} {:08x}{:08x}{:08x}{:08x}\n", kLogin, random(), random(), random(), random())));
+        FULMAR_TRY_VOID(write_private(login_file(), fmt::format("{} {}\n", kLogin, draw_word())));
+    }
+    // An open page goes on after a restart.
+    if (::access(token_file().c_str(), R_OK) != 0) {
+        FULMAR_TRY_VOID(write_private(token_file(), draw_word() + "\n"));
     }
     drivers::ClusterFile file{.name = cluster_name(), .credentials_file = "login", .driver_dir = driver_dir_};
     for (int member = 0; member < size_; ++member) {

@@ -36,6 +36,7 @@ class DevFolder {
     [[nodiscard]] std::string cluster_name() const;
     [[nodiscard]] std::string cluster_file() const;
     [[nodiscard]] std::string login_file() const { return path_ + "/login"; }
+    [[nodiscard]] std::string token_file() const { return path_ + "/token"; }
     [[nodiscard]] std::string data_of(int member) const { return path_ + "/member" + std::to_string(member); }
     /// The member's live page has the same address, over TCP.
     [[nodiscard]] std::string address_of(int member) const;

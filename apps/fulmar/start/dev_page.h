@@ -15,7 +15,7 @@ namespace fulmar::cli {
 
 struct DevPageOptions {
     std::vector<std::string> schemas{};  ///< paths, which are read again for each request
-    std::string token{};                 ///< empty: readers need none
+    std::string token{};                 ///< empty until the folder gives its own
 };
 
 /// The token comes from the variable that a member's own page obeys.

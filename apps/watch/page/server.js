@@ -1,3 +1,9 @@
+// The address that `fulmar dev` prints has the token, which then leaves the address bar.
+if (location.search.startsWith('?token=')) {
+    sessionStorage.setItem('token', location.search.slice('?token='.length));
+    window.history.replaceState(null, '', location.pathname + location.hash);
+}
+
 // Asks the process that serves the page. It returns `answer`, or `error` with a sentence.
 async function ask(route, reviver) {
     const token = sessionStorage.getItem('token');

@@ -36,8 +36,13 @@ def fetch(url, **headers):
             return refusal.code, refusal.read()
 
 
+def ask(dev, route, **headers):
+    page, token = dev.ready['page'].split('?token=')
+    return fetch(page + route, Authorization=f'Bearer {token}', **headers)
+
+
 def messages_of(dev, **query):
-    status, body = fetch(f'{dev.ready["page"]}api/messages?{urllib.parse.urlencode(query)}')
+    status, body = ask(dev, f'api/messages?{urllib.parse.urlencode(query)}')
     assert status == 200, body
     return json.loads(body)
 
@@ -99,7 +104,7 @@ class Dev(DevTest):
 
         def has_page():
             try:
-                return b'alice has 70' in fetch(dev.ready['page'] + 'api/messages')[1]
+                return b'alice has 70' in ask(dev, 'api/messages')[1]
             except OSError:
                 return False
         await_that(has_page, 'the page after the restart', 60)
@@ -163,11 +168,11 @@ class Dev(DevTest):
         broken = messages_of(dev)
         self.assertEqual((broken['messages'][0]['content'], 's.xml' in broken['note']), ('010003000700000001', True))
 
-        page = dev.ready['page']
-        self.assertEqual(fetch(page + 'api/messages?limit=many')[0], 400)
+        self.assertEqual(fetch(dev.ready['page'].partition('?')[0] + 'api/messages')[0], 401)
+        self.assertEqual(ask(dev, 'api/messages?limit=many')[0], 400)
         for host, status in (('localhost:1', 200), ('localhost.example', 403)):
-            self.assertEqual(fetch(page + 'api/messages', Host=host)[0], status)
-        self.assertIs(json.loads(fetch(page + 'api/overview')[1])['has_messages'], True)
+            self.assertEqual(ask(dev, 'api/messages', Host=host)[0], status)
+        self.assertIs(json.loads(ask(dev, 'api/overview')[1])['has_messages'], True)
         self.assertTrue(all(isinstance(each, dict) for each in json_lines(dev.stdout)))
         node = self.start([os.environ['FULMAR_NODE'], '--id', '0', '--dir', f'{self.scratch}/log', '--driver-dir', self.dir,
                            '--members', f'0=127.0.0.1:{udp_ports(5)}', '--sequencer.enabled', 'true', '--log-term-length', '1m',
@@ -191,7 +196,7 @@ class Dev(DevTest):
         await_that(lambda: not any(map(is_running, children)), 'its processes end')
         self.assertEqual(self.shared_memory(), [])
         with socket.socket(type=socket.SOCK_DGRAM) as rival:
-            rival.bind(('127.0.0.1', int(dev.ready['page'].split(':')[2].strip('/')) + 1))
+            rival.bind(('127.0.0.1', urllib.parse.urlsplit(dev.ready['page']).port + 1))
             self.assertNotEqual(self.dev('--', BANK).ready['page'], dev.ready['page'])
             self.assertEqual(self.send('alice 1'), 'alice has 101\n')
 

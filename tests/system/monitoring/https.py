@@ -86,14 +86,26 @@ class Https(SystemTest):
     def test_the_first_rounds_serve_both(self):
         for mode in ('accept', 'send'):
             daemon = self.serve('--secure', mode)
-            self.assertEqual([self.plain('/metrics')[0], self.get('/metrics')[0], self.get('/metrics', 'secret')[0]],
-                             [200, 401, 200])
+            self.assertEqual([ask('/metrics', token)[0] for ask in (self.get, self.plain) for token in (None, 'secret')],
+                             [401, 200] * 2)
             daemon.stop()
+
+    def test_without_sealed_links_the_pages_need_a_token_too(self):
+        paths = ('/healthz', '/readyz', '/', '/metrics', '/api/overview')
+        for options, status in ([], 401), (['--http-token-file', self.folder / 'token'], 200):
+            daemon = self.driver('--http', '0.0.0.0:0', *options)
+            self.port = int(re.search(r':(\d+)/', daemon.await_line('http://'))[1])
+            self.assertEqual([self.plain(path)[0] for path in paths], [200, 200, 200, 401, 401])
+            self.assertIn('"The page needs a token"', self.plain('/metrics')[1])
+            self.assertEqual(self.plain('/statusz'), (503, 'Send the token to read the reason.\n'))
+            self.assertEqual(self.plain('/metrics', 'secret')[0], status)
+            daemon.stop()
+            self.assertEqual('only the probes answer' in daemon.stderr, not options)
 
     def test_changed_files_are_read_again_and_bad_ones_change_nothing(self):
         (self.folder / 'token').unlink()
         daemon = self.serve()
-        await_that(lambda: f'https serves only the probes: there is no file {self.folder}/token' in daemon.stderr, 'a warning')
+        await_that(lambda: f'only the probes answer: there is no file {self.folder}/token' in daemon.stderr, 'a warning')
         self.assertEqual(self.get('/healthz')[0], 200)
         self.assertEqual(self.get('/metrics'), (401, 'This server has no token yet. Write the file `token` in its secure-dir.\n'))
         first = self.tls().getpeercert(True)
