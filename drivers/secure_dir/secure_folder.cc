@@ -11,6 +11,8 @@ namespace {
 
 constexpr Duration kRejectedRetry = seconds(2);
 
+}  // namespace
+
 /// A pipe would block, and could not be read again.
 Result<std::string> read_folder_file(const std::string& dir, std::string_view name, Readers readers) {
     const std::string path = dir + "/" + std::string(name);
@@ -30,6 +32,8 @@ Result<std::string> read_folder_file(const std::string& dir, std::string_view na
     }
     return read_secret_file(path, readers);
 }
+
+namespace {
 
 Result<std::shared_ptr<const secure::Credentials>> credentials_in(
     const std::string& dir, const PemFiles& files) {

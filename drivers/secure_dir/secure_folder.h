@@ -4,7 +4,9 @@
 
 #include <memory>
 #include <string>
+#include <string_view>
 
+#include "drivers/secret_file/secret_file.h"
 #include "drivers/secure_dir/openssl.h"
 #include "fulmar/result.h"
 #include "fulmar/time.h"
@@ -21,7 +23,10 @@ struct SecureFolder {
     secure::Roles roles;
 };
 
-/// errors: kGeneric, one line with the file's path.
+/// errors: kGeneric, one line with the file's path, also if everybody can change it.
+[[nodiscard]] Result<std::string> read_folder_file(
+    const std::string& dir, std::string_view name, Readers readers);
+/// errors: the same.
 [[nodiscard]] Result<PemFiles> read_pem_files(const std::string& dir);
 /// errors: the same, also if the driver's own name has no role.
 [[nodiscard]] Result<SecureFolder> read_secure_folder(const std::string& dir);

@@ -335,7 +335,7 @@ class Leader {
     ReplicaRoster roster_;
     AdmissionControl admission_;
     ProgressSender progress_{{sessions_, log_, applied_, order_, admission_}};
-    TenantRules tenants_{sessions_, applied_};
+    TenantRules tenants_{options_, sessions_, applied_};
     DisputeWarnings dispute_warnings_;
     StallWatch stalls_;
     FeedWatch feeds_;

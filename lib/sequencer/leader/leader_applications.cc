@@ -193,7 +193,8 @@ health::Troubles Leader::troubles() const {
     return found;
 }
 
-/// A gateway that names no application is told the only one, since it may not write to everybody.
+/// A gateway that names no application is told the only one that it reaches, since it may not write to
+/// everybody.
 Status Leader::admit_tenants_application(
     const sbe::Decoder<Opened>& opening, std::span<const std::byte> tail) {
     const auto wish = sbe::Decoder<OpenFor>::decode(tail);
@@ -206,18 +207,30 @@ Status Leader::admit_tenants_application(
     if (name == kEveryApplication) {
         return fail(ErrorCode::kGeneric, "a tenant may not write to everybody: name its application");
     }
-    const Result<SourceId> application = find_recipient(name);
-    if (application) {
-        tell_recipient(opening.get<"clusterSessionId">(), *application);
+    const cluster::ClientSessions::Session& session = *sessions_.find(opening.get<"clusterSessionId">());
+    std::vector<SourceId> reached;
+    for (const SourceState& each : applied_.applications()) {
+        if (each.kind == SourceKind::kGroup && !is_retired(each) &&
+            options_.reaches(session.owner, each.name)) {
+            reached.push_back(each.id);
+        }
+    }
+    const Result<SourceId> application =
+        name.empty() && reached.size() == 1 ? reached.front() : find_recipient(name);
+    if (application && std::ranges::contains(reached, *application)) {
+        tell_recipient(session.id, *application);
         return Done{};
     }
-    if (application.error().code == ErrorCode::kResourceTemporarilyUnavailable) {
+    if (!application && application.error().code == ErrorCode::kResourceTemporarilyUnavailable) {
         return Unexpected{application.error()};
     }
-    return fail(ErrorCode::kGeneric, (name.empty() ? "the cluster has several applications"
-                                                   : "the cluster has no application '" +
-                                                         base::printable(name.substr(0, kNameMax)) + "'") +
-                                         ": ask its operator which one to name");
+    if (name.empty() && !reached.empty()) {
+        return fail(
+            ErrorCode::kGeneric, "the cluster has several applications: ask its operator which one to name");
+    }
+    const std::string which = name.empty() ? "" : " '" + base::printable(name.substr(0, kNameMax)) + "'";
+    return fail(
+        ErrorCode::kGeneric, "the cluster has no application" + which + " for this tenant: " + kReachAdvice);
 }
 
 }  // namespace fulmar::sequencer

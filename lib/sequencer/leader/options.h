@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -37,12 +38,17 @@ struct LeaderOptions {
     std::vector<std::string> applications{};
     /// Only the named login may run each of these applications, also after a halt.
     ApplicationLogins logins{};
+    /// Says whether a tenant's driver may write to an application. If it is not set, all may write to all.
+    std::function<bool(std::string_view tenant, std::string_view application)> tenant_reaches{};
     /// So much work may wait for an application beyond one round trip. 0: only `lead_max` limits that.
     Duration queue_time = milliseconds(100);
     /// A replica is asked for a quick-start snapshot when a restart would repeat so much work. With 0, no
     /// recovery counts as slow either. If it is not set, only that warning remains.
     std::optional<Duration> recovery_time = seconds(10);
 
+    [[nodiscard]] bool reaches(std::string_view tenant, std::string_view application) const {
+        return !tenant_reaches || tenant_reaches(tenant, application);
+    }
     [[nodiscard]] bool lists(std::string_view name) const {
         return applications.empty() || std::ranges::find(applications, name) != applications.end();
     }

@@ -47,6 +47,9 @@ bool TenantRules::admit(std::span<const std::byte> message, const LinkPeer& tena
         if (!is_request_to_application(*batch, message, applied_)) {
             sessions_.end(*session, cluster::CloseReason::kServiceAction,
                 "a tenant may write only requests to its application: address the whole batch to that one");
+        } else if (!options_.reaches(tenant.name, applied_.find(first_recipient(message))->name)) {
+            sessions_.end(*session, cluster::CloseReason::kServiceAction,
+                std::string("this tenant may not write to that application: ") + kReachAdvice);
         }
         return !session->is_ending;
     }

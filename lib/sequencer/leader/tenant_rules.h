@@ -11,17 +11,21 @@
 #include "cluster_member/client_sessions.h"
 #include "fulmar/controlled_action.h"
 #include "health/trouble.h"
+#include "sequencer/leader/options.h"
 #include "sequencer/order/order_state.h"
 
 namespace fulmar::sequencer {
+
+inline constexpr const char* kReachAdvice =
+    "ask the cluster's operator for its applications; see \"Name a tenant's applications\" in CHANGELOG.md";
 
 class TenantRules {
   public:
     using Session = cluster::ClientSessions::Session;
 
-    /// Both outlive it.
-    TenantRules(cluster::ClientSessions& sessions, const OrderState& applied)
-        : sessions_(sessions), applied_(applied) {}
+    /// All three outlive it.
+    TenantRules(const LeaderOptions& options, cluster::ClientSessions& sessions, const OrderState& applied)
+        : options_(options), sessions_(sessions), applied_(applied) {}
 
     /// Returns whether the message may go on. It refuses a wrong opening, and ends the session for the rest.
     [[nodiscard]] bool admit(std::span<const std::byte> message, const LinkPeer& tenant);
@@ -40,6 +44,7 @@ class TenantRules {
     [[nodiscard]] bool admit_source(Session& session, SourceId id);
     [[nodiscard]] bool admit_opening(const sbe::Decoder<Opened>& opening, const LinkPeer& tenant);
 
+    const LeaderOptions& options_;
     cluster::ClientSessions& sessions_;
     const OrderState& applied_;
     Instant due_;

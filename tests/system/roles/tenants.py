@@ -96,6 +96,26 @@ class Tenants(RolesTest):
             await_that(lambda: 'at most 1048576 bytes' in run([FULMAR, 'errors', '--dir', member.driver_dir]).stdout,
                        'the refusal of long terms')
 
+    def test_a_tenant_reaches_only_its_applications(self):
+        path = pathlib.Path(self.folder('m0.member'), 'tenants')
+        replace(path, (pathlib.Path(__file__).parents[2] / 'golden/tenants').read_bytes() + b'acme ledger  # counter\n')
+        self.members(1)
+        trusted, acme, early, unlisted = map(self.sealed_driver, ('a.gateway', 'acme.tenant', 'early.tenant', 'late.tenant'))
+        self.replica(trusted)
+        self.tool(early, 'send', '1')
+        for driver, options in (acme, []), (acme, ['--to', 'counter']), (unlisted, []):
+            refused = self.client(driver, FULMAR, 'send', '1', *options)
+            self.assertEqual(refused.wait(60), 1, refused.output())
+            self.assertIn('"Name a tenant\'s applications"', refused.stderr)
+
+        replace(path, b'acme other counter\n')
+        await_that(lambda: self.client(acme, FULMAR, 'send', '1').wait(60) == 0, 'the longer list')
+        gateway = self.gateway(acme, 'acme.desk')
+        self.await_answers(gateway)
+        replace(path, b'acme other\n')
+        self.assertEqual(gateway.wait(60), 1)
+        self.assertIn('"Name a tenant\'s applications"', gateway.stderr)
+
     def test_a_tenant_is_limited_and_denied(self):
         member = self.members(1)
         trusted, acme = self.sealed_driver('a.gateway'), self.sealed_driver('acme.tenant')
