@@ -9,6 +9,7 @@
 
 #include "apps/fulmar/site/forms.h"
 #include "apps/fulmar/site/hosts.h"
+#include "apps/fulmar/site/rendering.h"
 #include "apps/fulmar/site/roles_text.h"
 #include "config/advice.h"
 #include "config/text.h"
@@ -213,12 +214,15 @@ Status Keyring::give_token(const std::string& dir) {
         }
     }
     FULMAR_TRY(token, draw(kTokenBytes));
-    folder_->write(dir + "/token", token + "\n");
+    folder_->write(dir + "/token", folder_->has(kTokenFile) ? folder_->text_of(kTokenFile) : token + "\n");
     return Done{};
 }
 
 Status Keyring::replace_token() {
     FULMAR_TRY(token, draw(kTokenBytes));
+    if (folder_->has(kTokenFile)) {
+        folder_->write(kTokenFile, token + "\n");
+    }
     for (const std::string& dir : dirs()) {
         // A folder that has neither token nor certificate may be a tenant's.
         if (!is_denied(dir) && !is_tenant(dir) && (has_token(dir) || certificate_in(dir))) {
@@ -230,7 +234,8 @@ Status Keyring::replace_token() {
 
 std::string Keyring::changing_files(const std::string& dir) const {
     return folder_->text_of(dir + "/authority.pem") + folder_->text_of(dir + "/certificate.pem") +
-           folder_->text_of(dir + "/roles") + folder_->text_of(dir + "/token") + page_text(dir);
+           folder_->text_of(dir + "/roles") + folder_->text_of(dir + "/token") + page_text(dir) +
+           folder_->text_of(dir + "/tenants");
 }
 
 std::vector<std::string> Keyring::undeployed() const {
@@ -356,7 +361,53 @@ Status Keyring::add(const std::string& dir, LinkRole role, std::vector<std::stri
     // Only a page needs an address, and one beyond the authority's networks would spoil the links too.
     std::erase_if(addresses, [this](const std::string& each) { return !check_may_sign(each); });
     FULMAR_TRY_VOID(role == LinkRole::kTenant ? grant_tenants(name) : give_token(dir));
-    return folder_->has("authority/key.pem") ? issue_into(dir, {name, addresses}, kCertificateDays) : Done{};
+    if (const auto tenants = tenants_text(); tenants && role == LinkRole::kMember) {
+        folder_->write(dir + "/tenants", *tenants);
+    }
+    FULMAR_TRY_VOID(
+        folder_->has("authority/key.pem") ? issue_into(dir, {name, addresses}, kCertificateDays) : Done{});
+    return role == LinkRole::kTenant ? set_reach(dir, {}) : Done{};
+}
+
+std::optional<std::string> Keyring::tenants_text() const {
+    for (const std::string& dir : dirs()) {
+        if (folder_->has(dir + "/tenants")) {
+            return folder_->text_of(dir + "/tenants");
+        }
+    }
+    return std::nullopt;
+}
+
+Status Keyring::set_reach(const std::string& dir, const std::vector<std::string>& applications) {
+    const auto label_in = [this](const std::string& each) {
+        const auto facts = certificate_in(each);
+        return facts ? facts->subject.name.substr(0, facts->subject.name.find('.')) : label_of(stem_of(each));
+    };
+    // The tenants of earlier releases keep their reach. Without a certificate, only the token hints at a
+    // role.
+    std::string first =
+        "# Each line has a tenant and its applications, or * for all. Other tenants reach none.\n";
+    Words members;
+    for (const std::string& each : dirs()) {
+        const LinkRole role =
+            granted_in(each).value_or(has_token(each) ? LinkRole::kMember : LinkRole::kTenant);
+        first += role == LinkRole::kTenant ? label_in(each) + " *\n" : "";
+        members.insert(members.end(), role == LinkRole::kMember ? 1 : 0, each);
+    }
+    if (members.empty()) {
+        return fail(ErrorCode::kGeneric,
+            "a tenant's applications are listed in the members' secure-dirs: add a member first");
+    }
+    Words lines = lines_of(tenants_text().value_or(first));
+    Words own{label_in(dir)};
+    std::erase_if(
+        lines, [&](const std::string& line) { return std::ranges::starts_with(words_in(line), own); });
+    own.append_range(applications);
+    lines.push_back(fmt::format("{}", fmt::join(own, " ")));
+    for (const std::string& member : members) {
+        folder_->write(member + "/tenants", fmt::format("{}\n", fmt::join(lines, "\n")));
+    }
+    return Done{};
 }
 
 Status Keyring::grant_tenants(const std::string& name) {

@@ -67,7 +67,8 @@ class Keyring {
 
     /// The first secure-dir brings an authority. Without the authority's key, a later one gets no
     /// certificate. The first tenant brings its role's line to each `roles`, since older drivers reject it.
-    /// The certificate lacks the addresses for which the authority may not sign.
+    /// A tenant reaches no application yet. The certificate lacks the addresses for which the authority may
+    /// not sign.
     [[nodiscard]] Status add(const std::string& dir, LinkRole role, std::vector<std::string> addresses);
     /// Gives one of its own secure-dirs a certificate for a page at these hosts, unless it has just that. It
     /// leaves out those for which the authority may not sign, and makes none if the link's names all.
@@ -76,6 +77,10 @@ class Keyring {
     [[nodiscard]] Status renew(const std::string& dir, int days);
     /// `peer` is a word of a `deny` line. Returns whether a file has changed.
     [[nodiscard]] Result<bool> set_denied(const std::string& peer, bool denies);
+    /// Lets the tenant of this secure-dir write only to these applications.
+    [[nodiscard]] Status set_reach(const std::string& dir, const std::vector<std::string>& applications);
+    /// Gives a plain site its token, which the secure-dirs share if it is sealed later.
+    [[nodiscard]] Status keep_plain_token() { return give_token("secrets"); }
     /// Denied secure-dirs keep the former one.
     [[nodiscard]] Status replace_token();
     /// Takes the next step.
@@ -97,6 +102,8 @@ class Keyring {
     }
     /// Makes each `roles` give the role of a tenant to this name.
     [[nodiscard]] Status grant_tenants(const std::string& name);
+    /// Returns the members' file `tenants`, or nothing before the first tenant that has a reach.
+    [[nodiscard]] std::optional<std::string> tenants_text() const;
     /// Copies another secure-dir's token, or draws the first one.
     [[nodiscard]] Status give_token(const std::string& dir);
     [[nodiscard]] Status add_first(const std::string& dir);

@@ -202,7 +202,7 @@ class Renderer {
     }
 
     /// A host may not have the address at which ssh reaches it, and often resolves its own name to loopback.
-    /// Only a page that demands a token listens everywhere.
+    /// Only a page that demands TLS listens everywhere.
     [[nodiscard]] std::string page_of(const Member& member) const {
         std::string host = member.page_host();
         if (site_.round != layout::LinkMode::kRequire) {
@@ -247,6 +247,9 @@ class Renderer {
         settings.set("backup-clients", "backup");
         settings.set("remote-commands", "true");
         settings.set("http", page_of(member));
+        if (!site_.is_sealed() && folder_.has(kTokenFile)) {
+            settings.set("http-token-file", installed("token"));
+        }
         if (!member.port.empty()) {
             settings.set("port", port_of(member));
         }
@@ -295,6 +298,9 @@ class Renderer {
             filled("member.toml", {{"CLUSTER", name_}}), table + ".settings"});
         add_copy(etc(part, "logins"), kLoginsFile);
         add_copy(etc(part, "members.key"), kMembersKeyFile);
+        if (!site_.is_sealed()) {
+            add_copy(etc(part, "token"), kTokenFile);
+        }
         std::size_t turn = 0;
         for (const std::string& application : site_.applications()) {
             add_copy(etc(part, application + ".login"), login_file(application));

@@ -13,6 +13,8 @@
 namespace fulmar::site {
 
 inline constexpr const char* kLoginsFile = "secrets/logins";
+/// It is for the pages of a plain site. Secure-dirs have their own copies.
+inline constexpr const char* kTokenFile = "secrets/token";
 inline constexpr const char* kMembersKeyFile = "secrets/members.key";
 /// Members of the release 725b6284 refuse this table.
 inline constexpr const char* kApplicationLogins = "sequencer.logins";

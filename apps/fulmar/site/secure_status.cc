@@ -133,7 +133,7 @@ std::vector<std::string> notes_on(
             notes.push_back(page_note(options, state, keyring));
         }
         if (!state.has_token && state.role != link_role_name(LinkRole::kTenant)) {
-            notes.push_back(fmt::format("{}/token is missing, so https serves only the probes: {}", state.dir,
+            notes.push_back(fmt::format("{}/token is missing, so only the probes answer: {}", state.dir,
                 state.is_own ? renew_command(options) : "copy that of another driver"));
         }
         if (is_due(state.certificate.due_at) && state.is_own) {

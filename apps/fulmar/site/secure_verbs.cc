@@ -24,6 +24,7 @@ struct SecureOptions : FolderOptions {
     std::string name;
     std::vector<std::string> names;
     std::vector<std::string> addresses;
+    std::vector<std::string> applications;
     std::string round;
     site::Member host;  // what a new member has beside its address
     std::vector<std::string> further_hosts;
@@ -253,8 +254,10 @@ std::string Deployment::tenant_advice() {
                   "The limits of '{}' do not hold for it, so give them again by `fulmar sequencer limit {}` before you hand out the key. ",
                   options_.name, label);
     return fmt::format(
-        ". Its gateways' names must begin with '{0}.'. {2}Upgrade first: older drivers reject a file `roles` that names tenants, and the log needs `fulmar cluster upgrade`{1}",
-        label, site_ ? "" : ". Then give the members their changed `roles`, and set `secure` to require",
+        ". Its gateways' names must begin with '{0}.'. {2}Upgrade first: members up to 0.5.0 let a tenant write to every application, and the log needs `fulmar cluster upgrade`{1}",
+        label,
+        site_ ? ""
+              : ". Then give the members their changed `roles` and `tenants`, and set `secure` to require",
         limits);
 }
 
@@ -266,7 +269,20 @@ Result<SiteOutcome> Deployment::add() {
         return fail(ErrorCode::kGeneric,
             "--ssh, --port, --cpus and --zone are for a member of a folder of `fulmar init`: leave them out");
     }
+    const bool has_reach = !options_.applications.empty();
+    if (has_reach && role != LinkRole::kTenant) {
+        return fail(ErrorCode::kGeneric,
+            "--application is for a tenant, since other roles are not confined: leave it out");
+    }
+    const bool is_new = !keyring().dir_of(options_.name);
     FULMAR_TRY(outcome, site_ ? add_to_site(role) : add_secure_dir(role));
+    if (has_reach) {
+        FULMAR_TRY(dir, keyring().dir_of(options_.name));
+        FULMAR_TRY_VOID(keyring().set_reach(dir, options_.applications));
+    } else if (is_new && role == LinkRole::kTenant) {
+        return fail(ErrorCode::kGeneric,
+            "a new tenant reaches no application: name each with --application; see \"Name a tenant's applications\" in CHANGELOG.md");
+    }
     outcome.text += role == LinkRole::kTenant ? tenant_advice() : "";
     return outcome;
 }
@@ -274,6 +290,7 @@ Result<SiteOutcome> Deployment::add() {
 Result<SiteOutcome> Deployment::renew() {
     site::Keyring ring = keyring();
     if (options_.replaces_token) {
+        FULMAR_TRY_VOID(site_ && !site_->description().is_sealed() ? ring.keep_plain_token() : Done{});
         FULMAR_TRY_VOID(ring.replace_token());
         return to_deliver("The pages have a new token, which Prometheus and browsers need too");
     }
@@ -430,6 +447,7 @@ Result<SiteOutcome> Deployment::set_round() {
     SiteOutcome outcome;
     if (site_) {
         site_->set_round(next);
+        FULMAR_TRY_VOID(next == kOff ? keyring().keep_plain_token() : Done{});
         FULMAR_TRY_VOID(render());
         outcome =
             to_deliver(text + ". `deploy` restarts them one at a time" + missing_certificates(keyring()));
@@ -499,6 +517,16 @@ Run add_secure(CLI::App& app) {
         ->allow_extra_args(false)
         ->check(
             [](const std::string& text) { return site::is_ip_address(text) ? "" : "it is no IP address"; });
+    adding
+        ->add_option("--application", options->applications,
+            "an application that a tenant may write to, or * for all; it may be repeated, and replaces the tenant's list")
+        ->type_name("NAME")
+        ->allow_extra_args(false)
+        ->check([](const std::string& text) {
+            return text.empty() || text.find_first_of(" \t\r\n\v\f#,") != std::string::npos
+                       ? "give one application's name"
+                       : "";
+        });
     add_host_options(*adding, options->host);
     adding->add_option("--zone", options->host.zone, "a member's zone, where the others have one")
         ->type_name("NAME");
@@ -508,8 +536,8 @@ Run add_secure(CLI::App& app) {
         ->type_name("[USER@]HOST");
     adding->footer(
         "In the folder of `fulmar init`, it adds the login and the settings too. A member gets the others' port and\n"
-        "processors, unless it has its own. Upgrade all drivers before "
-        "you add the first tenant, since older ones reject that role.");
+        "processors, unless it has its own. Upgrade all members before "
+        "you hand out a tenant's key, since older ones let it write everywhere.");
 
     auto* renewing =
         add("renew", "replace keys and certificates, except those of another authority", &Deployment::renew);

@@ -81,6 +81,7 @@ Result<Site> Site::create(Folder& folder, Description description) {
     folder.write(kUnfoundedFile,
         "The first deploy that starts all voters removes this file, and founds the cluster.\n");
     FULMAR_TRY_VOID(site.site_.is_sealed() ? Done{} : site.draw_members_key());
+    FULMAR_TRY_VOID(site.site_.is_sealed() ? Done{} : site.keyring().keep_plain_token());
     return site;
 }
 

@@ -93,10 +93,10 @@ class SecureFolder(SystemTest):
         self.init()
         roles = self.dir_of('host0') / 'roles'
         self.assertNotIn('tenant', roles.read_text(), 'older drivers would reject the file')
-        added = self.attempt('add', 'tenant', 'Acme')
+        added = self.attempt('add', 'tenant', 'Acme', '--application', 'bank')
         for advice in "must begin with 'acme.'.", "The limits of 'Acme' do not hold for it", 'Upgrade first':
             self.assertIn(advice, ' '.join(added.stdout.split()), added.output())
-        self.secure('add', 'tenant', 'other')
+        self.secure('add', 'tenant', 'other', '--application', 'bank')
         self.assertEqual(roles.read_text().count('tenant   *.tenant.my-orders\n'), 1)
         self.secure('renew')
         self.secure('renew', '--token')
@@ -106,6 +106,42 @@ class SecureFolder(SystemTest):
         denied = self.attempt('deny', 'other')
         self.assertIn('is denied', denied.stdout, denied.output())
         self.assertNotIn('knows', denied.stdout)
+
+    def test_a_new_tenant_names_its_applications_and_an_earlier_one_keeps_all(self):
+        def lines():
+            copies = {path.parent.stem: path.read_text() for path in self.top.rglob('tenants')}
+            self.assertEqual((sorted(copies), len(set(copies.values()))), (members, 1))
+            return [line for line in copies['host0'].splitlines() if not line.startswith('#')]
+        self.init()
+        members = ['admin', 'host0', 'host1', 'host2']
+        self.secure('add', 'tenant', 'early', '--application', 'bank')
+        for path in list(self.top.rglob('tenants')):
+            path.unlink()  # The release 0.5.0 wrote none.
+        before = self.files()
+        self.assert_refused(self.attempt('add', 'tenant', 'acme'), 1, '"Name a tenant\'s applications"')
+        self.assert_refused(self.attempt('add', 'gateway', 'acme', '--application', 'bank'), 1, 'is for a tenant')
+        self.assert_refused(self.attempt('add', 'tenant', 'acme', '--application', 'a\nearly'), 2, "one application's name")
+        self.assertEqual(self.files(), before)
+        self.secure('add', 'tenant', 'acme', '--application', 'bank', '--application', 'Risk')
+        self.secure('add', 'tenant', 'acme')
+        self.assertEqual(lines(), ['early *', 'acme bank Risk'])
+        self.secure('add', 'tenant', 'early', '--application', 'bank')
+        self.secure('add', 'member', '10.0.0.13')
+        members.append('host3')
+        self.assertEqual(lines(), ['acme bank Risk', 'early bank'])
+
+    def test_a_plain_site_has_a_token_and_keeps_it_when_it_is_sealed(self):
+        self.init('--plain')
+        first = (self.top / 'secrets/token').read_text()
+        self.assertEqual(self.settings('host1')['http-token-file'], '/etc/fulmar/My_Orders/token')
+        (self.top / 'secrets/token').unlink()  # The release 0.5.0 wrote none.
+        self.secure('renew', '--token')
+        token = (self.top / 'secrets/token').read_text()
+        self.assertNotEqual(token, first)
+        self.assertEqual((self.top / 'host1/etc/My_Orders/token').read_text(), token)
+        self.secure('round', 'accept')
+        self.assertNotIn('http-token-file', self.settings('host1'))
+        self.assertEqual((self.dir_of('host1') / 'token').read_text(), token)
 
     def test_a_host_is_added_with_the_settings_of_the_others(self):
         self.init()

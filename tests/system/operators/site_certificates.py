@@ -82,7 +82,7 @@ class SiteCertificates(SystemTest):
         self.assertTrue(self.verifies(self.top / 'three.secure/certificate.pem'))
         self.top = self.top.rename(self.top.with_name('renamed'))
         self.rotate()
-        self.secure('add', 'tenant', 'acme')
+        self.secure('add', 'tenant', 'acme', '--application', 'bank')
         self.assertEqual([each['name'] for each in self.secure('status')['drivers']],
                          ['acme.tenant.com', 'one.member.com', 'three.member.com', 'two.member.com'])
 

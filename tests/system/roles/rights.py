@@ -151,8 +151,8 @@ class Rights(RolesTest):
             stock = self.start([FULMAR, 'sub', '--dir', b.dir, '--channel', channel])
             await_that(lambda: channel.partition('=')[2] in b.fulmar('stat').stdout, 'the subscription', process=stock)
             ours = self.client(b, FULMAR, 'cluster', 'status', '--channel', channel)
-            self.assert_refused(ours, 1, 'peer=reader', 'give both the same')
-            self.tool(b, 'cluster', 'status', '--channel', channel + '|peer=reader')
+            self.assert_refused(ours, 1, 'peer=!reader', 'give both the same')
+            self.tool(b, 'cluster', 'status', '--channel', channel + '|peer=!reader')
 
     def test_a_gateway_that_has_become_a_reader_ends(self):
         self.members(1, **{'session-timeout': '3s'})

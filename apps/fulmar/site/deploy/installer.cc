@@ -209,7 +209,7 @@ class Installer {
                 settings.has("dir")
                     ? set_aside(dir, std::filesystem::path(dir).filename().string() + ".of-" + name)
                     : Done{});
-            files.insert(files.end(), {"logins", "members.key"});
+            files.insert(files.end(), {"logins", "members.key", "token"});
         } else if (std::ranges::count_if(installed_.units(), [&](const std::string& unit) {
                        return unit.starts_with(places.replica_unit(owner + "."));
                    }) <= 1) {

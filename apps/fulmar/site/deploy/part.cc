@@ -145,10 +145,10 @@ class PartReader {
             const auto is_its = [&](const Service& replica) {
                 return name == replica.application + ".toml" || name == replica.application + ".login";
             };
-            const Use use = name.ends_with(kSecureSuffix) ? Use::kLinks
-                            : is_gateway                  ? Use::kNone
-                            : part_.member                ? Use::kReload
-                                                          : Use::kStart;
+            const Use use = name.ends_with(kSecureSuffix)     ? Use::kLinks
+                            : is_gateway                      ? Use::kNone
+                            : part_.member && name != "token" ? Use::kReload
+                                                              : Use::kStart;
             if (std::ranges::none_of(part_.services, is_its) && !name.starts_with('.') &&
                 !name.ends_with('~')) {
                 FULMAR_TRY_VOID(add_item(main, places_.etc() + "/" + name, own(name), use, access));
