@@ -3,40 +3,56 @@
 #include <filesystem>
 #include <iterator>
 #include <sstream>
+#include <utility>
 
 #include "drivers/secure_dir/secure_folder.h"
 #include "drivers/workers/periodic.h"
 
 namespace fulmar::drivers {
 
-Status TenantsFile::watch(const std::string& secure_dir) {
+Status TenantsFile::watch(const std::string& secure_dir, std::function<void(const std::string&)> warn) {
     if (secure_dir.empty()) {
         return Done{};
     }
-    FULMAR_TRY_VOID(read(secure_dir));
-    thread_ = start_periodic(seconds(1), [this, secure_dir] { (void)read(secure_dir); });
+    warn_ = std::move(warn);
+    read(secure_dir);
+    if (fresh_ && !*fresh_) {
+        return Unexpected{fresh_->error()};
+    }
+    thread_ = start_periodic(seconds(1), [this, secure_dir] { read(secure_dir); });
     return Done{};
 }
 
-Status TenantsFile::read(const std::string& secure_dir) {
-    if (std::error_code error; !std::filesystem::exists(secure_dir + "/tenants", error) && !error) {
-        return Done{};
+void TenantsFile::read(const std::string& secure_dir) {
+    if (std::error_code error; !seen_ && !std::filesystem::exists(secure_dir + "/tenants", error) && !error) {
+        return;
     }
-    FULMAR_TRY(text, read_folder_file(secure_dir, "tenants", Readers::kEverybody));
-    Lines lines;
-    std::istringstream all(text);
+    Result<std::string> text = read_folder_file(secure_dir, "tenants", Readers::kEverybody);
+    if (const std::string& found = text ? *text : text.error().message;
+        std::exchange(seen_, found) != found) {
+        const std::lock_guard lock(mutex_);
+        fresh_ = std::move(text);
+        has_fresh_.store(true, std::memory_order_relaxed);
+    }
+}
+
+void TenantsFile::take_fresh() {
+    const std::lock_guard lock(mutex_);
+    has_fresh_.store(false, std::memory_order_relaxed);
+    if (!fresh_ || !*fresh_) {
+        return fresh_ ? warn_("the tenants keep their former applications: " + fresh_->error().message)
+                      : void();
+    }
+    Lines& lines = lines_.emplace();
+    std::istringstream all(**fresh_);
     for (std::string line, tenant; std::getline(all, line);) {
         if (std::istringstream words(line.substr(0, line.find('#'))); words >> tenant) {
             lines[tenant].insert(std::istream_iterator<std::string>(words), {});
         }
     }
-    const std::lock_guard lock(mutex_);
-    lines_ = std::move(lines);
-    return Done{};
 }
 
 bool TenantsFile::reaches(std::string_view tenant, std::string_view application) const {
-    const std::lock_guard lock(mutex_);
     if (!lines_) {
         return true;
     }

@@ -240,6 +240,8 @@ class Renderer {
         }
         if (folder_.has(kMembersKeyFile)) {
             settings.set("key-file", installed("members.key"));
+        } else if (site_.round != layout::LinkMode::kRequire) {
+            settings.set("allow-anonymous", "true");  // An operator has chosen to leave `require`.
         }
         settings.set("credentials-file", installed("logins"));
         settings.set("admins", "admin");
