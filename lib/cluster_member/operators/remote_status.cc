@@ -32,7 +32,7 @@ int RemoteStatus::poll(Instant now, OperatorHandler& handler) {
                    [&](const Image& image, std::span<const std::byte> message, const Header& header) {
                        const auto request = sbe::Decoder<RemoteRequest>::decode(message);
                        if (request && header.is_unfragmented() && !handler.lacks_logins()) {
-                           take(*request, message, image.peer(), now);
+                           take(*request, message, image, now);
                        }
                    },
                    kRemoteRequestsMax);
@@ -54,18 +54,22 @@ int RemoteStatus::poll(Instant now, OperatorHandler& handler) {
 }
 
 void RemoteStatus::take(const sbe::Decoder<RemoteRequest>& request, std::span<const std::byte> message,
-    const LinkPeer* peer, Instant now) {
+    const Image& image, Instant now) {
+    const LinkPeer* const peer = image.peer();
     const std::string endpoint(request.data<"endpoint">());
     const std::string channel = "aeron:udp?endpoint=" + endpoint + "|term-length=64k|linger=0" +
                                 config::call_tag_parameter(call_tag_in<RemoteRequest>(message)) +
                                 owner_parameter(options_, peer_name(peer));
     auto visitor = std::ranges::find(visitors_, channel, &Visitor::channel);
     if (visitor == visitors_.end()) {
-        if (visitors_.size() >= kVisitorsMax || !is_plain_endpoint(endpoint)) {
+        if (visitors_.size() >= kVisitorsMax || !is_plain_endpoint(endpoint) ||
+            std::ranges::count(visitors_, image.correlation_id(), &Visitor::image_id) >=
+                kVisitorsOfImageMax) {
             return;
         }
         visitor = visitors_.insert(
-            visitor, Visitor{channel, std::make_unique<Egress>(client_, channel, kOperatorAnswerStream)});
+            visitor, Visitor{channel, std::make_unique<Egress>(client_, channel, kOperatorAnswerStream),
+                         image.correlation_id()});
     }
     const auto credentials = request.data<"credentials">();
     // Nothing else of the rest is kept, so that a visitor cannot name the command's author.

@@ -29,6 +29,8 @@ namespace fulmar::cluster {
 class RemoteStatus {
   public:
     static constexpr std::size_t kVisitorsMax = 64;
+    /// A tool has a stream of its own, so more on one image are a flood, which must not take all places.
+    static constexpr std::ptrdiff_t kVisitorsOfImageMax = 4;
 
     /// All four outlive this object.
     RemoteStatus(
@@ -58,6 +60,7 @@ class RemoteStatus {
     struct Visitor {
         std::string channel;  ///< It names the peer too.
         std::unique_ptr<Egress> egress;
+        std::int64_t image_id = 0;
         Instant heard{};
         std::optional<Question> question{};
         Login login{};
@@ -65,7 +68,7 @@ class RemoteStatus {
     };
 
     void take(const sbe::Decoder<RemoteRequest>& request, std::span<const std::byte> message,
-        const LinkPeer* peer, Instant now);
+        const Image& image, Instant now);
     void answer(Visitor& visitor, const Question& question, Instant now, OperatorHandler& handler);
     void give(Visitor& visitor, const Question& question, std::span<const std::byte> principal, Instant now,
         OperatorHandler& handler);

@@ -5,6 +5,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <span>
 #include <string>
 #include <string_view>
@@ -58,6 +59,8 @@ class VisitClient {
     [[nodiscard]] std::size_t answer_max() const { return visit_streams(is_bulk_).message_max; }
 
     bool has_notice = false;  ///< It was sent a HistoryNotice.
+    /// The correlation id of the image that has brought it, until it has logged in.
+    std::optional<std::int64_t> stranger_on;
     Login login;
     std::int64_t login_request_id = 0;  ///< of the VisitLogin that `login` has challenged
     std::uint64_t members_told = 0;  ///< The server counts its lists of members, and the client has this one.

@@ -39,6 +39,7 @@ int VisitServer::poll(Instant now, raft::MemberId leader) {
     const auto take_fragment = [this](const Image& image, std::span<const std::byte> fragment,
                                    const Header& header) {
         peer_ = image.peer();
+        image_id_ = image.correlation_id();
         assemble(assembler_, image, fragment, header);
     };
     int work = requests_.open() + requests_.poll_images(take_fragment, kVisitFragmentsMax);
@@ -52,13 +53,18 @@ int VisitServer::poll(Instant now, raft::MemberId leader) {
 void VisitServer::take(std::span<const std::byte> message) {
     if (const auto request = sbe::Decoder<VisitRequest>::decode(message)) {
         if (const auto client = client_of(visit_client_name(*request, peer_))) {
-            return serve(client, *request);
+            serve(client, *request);
         }
     } else if (const auto login = sbe::Decoder<VisitLogin>::decode(message)) {
         if (const auto client = client_of(visit_client_name(*login, peer_))) {
-            return log_in(*client, *login);
+            log_in(*client, *login);
         }
+    } else {
+        report_foreign();
     }
+}
+
+void VisitServer::report_foreign() const {
     if (host_.options.on_error) {
         host_.options.on_error({ErrorCode::kGeneric,
             "a message on stream " + std::to_string(kVisitRequestStream) +
@@ -74,10 +80,16 @@ std::shared_ptr<VisitClient> VisitServer::client_of(const VisitClient::Name& nam
         return *known;
     }
     if (!is_plain_endpoint(name.endpoint)) {
+        report_foreign();
+        return nullptr;
+    }
+    const auto is_stranger_here = [this](const auto& client) { return client->stranger_on == image_id_; };
+    if (std::ranges::count_if(clients_, is_stranger_here) >= kStrangersMax) {
         return nullptr;
     }
     make_room(name.is_bulk);
-    return clients_.emplace_back(std::make_shared<VisitClient>(host_, name, now_));
+    clients_.emplace_back(std::make_shared<VisitClient>(host_, name, now_))->stranger_on = image_id_;
+    return clients_.back();
 }
 
 void VisitServer::make_room(bool is_bulk) {
@@ -104,6 +116,9 @@ void VisitServer::serve(
     const auto principal = tickets_.check(request.data<"ticket">(), client->peer());
     if (!principal && !tickets_.is_closed()) {
         return client->post(id, VisitStep::kLoginNeeded);
+    }
+    if (principal) {
+        client->stranger_on.reset();
     }
     if (!client->open(id)) {
         return;

@@ -6,7 +6,8 @@
 /// threads: the member's thread.
 /// errors: error() is permanent.
 /// bounds: kClientsMax normal and kBulkClientsMax bulk visitors. A further visitor displaces the one that has
-/// been silent longest. The displaced visitor is admitted again with its next request.
+/// been silent longest. The displaced visitor is admitted again with its next request. One image has at most
+/// kStrangersMax visitors that have not logged in, so a flood makes few streams and displaces nobody.
 #pragma once
 
 #include <cstddef>
@@ -32,6 +33,7 @@ class VisitServer {
   public:
     static constexpr std::size_t kClientsMax = 4096;
     static constexpr std::size_t kBulkClientsMax = 64;
+    static constexpr std::ptrdiff_t kStrangersMax = 2;
 
     using Handler = std::function<void(Visit&)>;
 
@@ -67,8 +69,9 @@ class VisitServer {
     };
 
     void take(std::span<const std::byte> message);
-    /// Returns null if the endpoint is not valid.
+    /// Returns null if the endpoint is not valid, or the image has its share of strangers.
     [[nodiscard]] std::shared_ptr<VisitClient> client_of(const VisitClient::Name& name);
+    void report_foreign() const;
     void make_room(bool is_bulk);
     void serve(const std::shared_ptr<VisitClient>& client, const sbe::Decoder<VisitRequest>& request);
     void log_in(VisitClient& client, const sbe::Decoder<VisitLogin>& login);
@@ -81,6 +84,7 @@ class VisitServer {
     std::vector<std::shared_ptr<VisitClient>> clients_;
     Instant now_;
     const LinkPeer* peer_ = nullptr;               // of the present request
+    std::int64_t image_id_ = 0;                    // likewise
     std::int64_t logins_ = std::int64_t{1} << 62;  // The ids of RemoteStatus's logins begin at 1.
     std::function<std::vector<std::byte>()> make_notice_;
     std::vector<std::byte> members_;

@@ -58,7 +58,7 @@ class Caller:
         self.user = NOBODY if column == 'other user' else []
         self.dir = f'{test.public}/{self.name}'
         links = ['--secure-dir', test.folder(f'{self.name}.{column}')] if column in ROLE_COLUMNS else []
-        test.start([*self.user, f'{test.public}/fulmard', '--dir', self.dir, *SMALL, *links]).await_line('ready in')
+        test.start([*self.user, f'{test.public}/fulmard', '--dir', self.dir, *SMALL, '--allow-raw', *links]).await_line('ready in')
 
     def start(self, *args):
         return self.test.start([*self.user, f'{self.test.public}/fulmar', *args, '--dir', self.dir])
@@ -118,7 +118,7 @@ class Cells(RolesTest):
             'credentials-file': logins, 'http': f'0.0.0.0:{self.page_port}', 'http-token-file': self.token})
         for directory in (self.cluster.dir, self.cluster.driver_dirs):
             os.chmod(directory, 0o755)
-        self.own = self.sealed_driver('own.member') if is_sealed else self.driver()
+        self.own = self.sealed_driver('own.member', '--allow-raw') if is_sealed else self.driver()
         self.replica(self.own)
         self.tool(self.own, 'send', '1')  # Its gateway is the second source.
         self.tool(self.own, 'cluster', 'put', 'key', 'value')
@@ -159,7 +159,9 @@ class Cells(RolesTest):
         replica = self.start([PEER, 'count', '--replica', caller.name, '--dir', caller.dir, *caller.login,
                               '--members', self.cluster.ingress()])
         await_that(lambda: 'live at' in replica.stdout or replica.poll() is not None, 'a start or an end', 60)
-        return replica.poll() is None and replica.stop() == 0, replica.output()
+        # The admin has opened this application first. Only a caller that has got in can hear of that.
+        is_granted = replica.stop() == 0 if replica.poll() is None else 'belongs to another principal' in replica.output()
+        return is_granted, replica.output()
 
     def store_snapshot(self, caller):
         answer = caller.visit(TRANSFERS, 3, 'IIQ', 1, 1, 1 << 40)
@@ -243,7 +245,7 @@ class Cells(RolesTest):
         return {
             'query a service': by_tool('cluster', 'get', 'key'),
             'write to a service': by_tool('cluster', 'put', 'key', 'value'),
-            'run a gateway': lambda caller: succeeds(caller.ask('send', '1', '--name', f'{caller.name}.desk')),
+            'run a gateway': lambda caller: succeeds(caller.ask('send', '1')),
             "read another gateway's inbox": self.read_inbox,
             'read the live feed': self.read_feed,
             'replay the log': by_tool('sequencer', 'log', '--end'),
@@ -265,7 +267,7 @@ class Cells(RolesTest):
             "open a topic's writer": by_archive('pub', '--topic', 'prices', '--message', 'x'),
             'receive from a publication': self.receive_stream,
             'send to a subscription': self.send_stream,
-            'send to a raw channel': lambda caller: self.send_stream(caller, '|raw=true' + '|ats=false' * self.is_sealed),
+            'send to a raw channel': lambda caller: self.send_stream(caller, '|raw=true'),
             'ask a probe': lambda caller: (self.get('/healthz') == 200, ''),
             'read the page or the metrics off loopback, without the token': self.read_page,
             "read a member's or an archive's files": self.read_files([self.member.dir, self.recordings], 'value\\|first'),

@@ -2,6 +2,7 @@
 import hashlib
 import os
 import pathlib
+import re
 import signal
 
 from harness import json_lines, run
@@ -9,10 +10,11 @@ from harness.archive_rig import ARCHIVE, ArchiveTest
 from harness.cluster import NODE, PATIENT, Cluster
 from harness.config import write_secret
 from harness.network import Loopback
-from roles_rig import FEED, FULMAR, PEER, SEQUENCER, RawClient, RolesTest, await_that, main, message
+from roles_rig import (FEED, FULMAR, INGRESS, PEER, SEQUENCER, VISIT_REQUESTS, VISITS, RawClient, RolesTest, await_that,
+                       connect_request, main, message)
 
 DEFAULTS = {'FULMAR_NODE_ALLOW_ANONYMOUS': None, 'FULMAR_ARCHIVE_ALLOW_ANONYMOUS': None}
-STANDBY = 25  # a template
+OPERATORS, OPERATOR_REQUESTS, STANDBY = 7104, 7110, 25  # a schema, a stream and a template
 ZEROS, KEY = '0' * 64, '5a' * 32
 
 
@@ -157,6 +159,24 @@ class Members(LoginsTest):
             return run([FULMAR, 'sequencer', 'status', '--dir', member.driver_dir]).stdout
         self.assertNotIn('forged', status())
         await_that(lambda: 'honest' in status(), 'the standby', 20, standby)
+
+    def test_a_flood_of_strangers_takes_no_place_of_a_client(self):
+        (member,) = self.plain(1, **self.with_logins)
+        self.cluster.start_all()
+        self.replica(self.clients)
+        strangers = self.driver(directory=f'{self.scratch}/strangers')
+        ports = range(10_000, 15_000)
+        nowhere = [f'127.0.0.2:{port}'.encode() for port in ports]
+        floods = {
+            INGRESS: [connect_request(f'aeron:udp?term-length=64k|endpoint=127.0.0.3:{port}', b'') for port in ports],
+            VISIT_REQUESTS: [message(VISITS, 1, 'QqB', 1, 1, 0, data=[each, b'', message(VISITS, 4, '')]) for each in nowhere],
+            OPERATOR_REQUESTS: [message(OPERATORS, 6, 'qqiB', 1, 0, 0, 0, data=[each, b'']) for each in nowhere]}
+        for stream, messages in floods.items():
+            RawClient(self, strangers.dir, member, stream).send(*messages)
+        self.tool(self.clients, 'cluster', 'status', '--timeout', 2)
+        streams = run([FULMAR, 'streams', '--json', '--dir', member.driver_dir]).stdout
+        self.assertIn(len(set(re.findall(r'127\.0\.0\.2:\d+', streams))), range(1, 30))
+        self.tool(self.clients, 'send', '1')
 
     def test_without_admins_only_the_directory_retires_a_backup(self):
         members = self.plain(3, **self.with_logins)
