@@ -64,8 +64,9 @@ def check_waiting(members):
 
 def make_secrets(folder):
     """Runs the page's commands. The Secret becomes a folder, which the pods mount."""
-    commands = next(block for block in re.findall(r'^```sh\n(.*?)^```', PAGE.read_text(), re.M | re.S) if 'create secret' in block)
-    kubectl = 'kubectl() { mkdir -m 755 "../secret-$4"; for file in "${@:5}"; do cp "${file#--from-file=}" "../secret-$4"; done; }'
+    blocks = re.findall(r'^```sh\n(.*?)^```', PAGE.read_text(), re.M | re.S)
+    commands = next(block for block in blocks if 'create secret' in block)
+    kubectl = 'kubectl() { mkdir -m 755 "../secret-$4"; for each in "${@:5}"; do cp "${each#*=}" "../secret-$4"; done; }'
     command('bash', '-ec', f'cd "$0"; {kubectl}\n{commands}', folder)
 
 

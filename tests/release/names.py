@@ -214,7 +214,7 @@ class Names(SystemTest):
                 self.assertFalse(missing_from(found, os.path.join(directory, name)), 'scripts of users name what is gone')
 
     def test_every_flag(self):
-        self.assert_kept('flags.txt', flags())
+        self.assert_kept('flags.txt', flags() | {'fulmar-node --open-replays'})  # CHANGELOG.md has a step for it.
 
     def test_every_key_of_json_route_and_metric(self):
         for name, found in outputs(self.scratch).items():

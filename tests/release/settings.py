@@ -20,8 +20,9 @@ class Settings(SystemTest):
 
     def text(self, name):
         with open(os.path.join(self.golden, 'settings', name), encoding='ascii') as file:
-            # The step "Settings need their units" in CHANGELOG.md.
-            return string.Template(file.read().replace('retention = "30m"', 'retention = "30min"')).substitute(
+            # The steps "Settings need their units" and "Replays need a login" in CHANGELOG.md.
+            text = file.read().replace('retention = "30m"', 'retention = "30min"').replace('open-replays = true\n', '')
+            return string.Template(text).substitute(
                 dir=self.scratch, port=udp_ports(5), listen=udp_port(), ingress=udp_port())
 
     def file(self, name):

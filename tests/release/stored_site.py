@@ -261,7 +261,7 @@ class FifthSite(SiteTest):
         (self.top / 'written').write_text(str(int(time.time())))
         common = ['--application', self.program(1), '--gateway', 'teller', '--operator', 'ops']
         self.succeed(FULMAR, 'init', 'prod', '127.0.0.1', '--out', self.top / 'prod', *common)
-        self.succeed(FULMAR, 'secure', 'add', self.top / 'prod', 'tenant', 'acme')
+        self.succeed(FULMAR, 'secure', 'add', self.top / 'prod', 'tenant', 'acme', '--application', '*')
         self.succeed(FULMAR, 'init', 'zones', *HOSTS, '--standby', '10.0.0.30', '--out', self.top / 'zones', *common)
         pack(self.top, self.SAMPLE)
 
@@ -301,7 +301,7 @@ class SixthSite(FifthSite):
             address = f'address = "{subnet}.10"\n'
             replace_in(self.top / 'zones/site.toml', address,
                        f'{address}ssh = "{subnet}.110"\nport = "af_xdp:eth1"\nrouter = "{subnet}.1"\n')
-        self.succeed(FULMAR, 'secure', 'add', self.top / 'zones', 'tenant', 'acme')
+        self.succeed(FULMAR, 'secure', 'add', self.top / 'zones', 'tenant', 'acme', '--application', '*')
         pack(self.top, self.SAMPLE)
 
 

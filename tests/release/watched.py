@@ -147,5 +147,5 @@ class Watched:
         self.outputs.run('backup restore', saved, '--to', 'end', '--member', f'0={self.scratch}/restored')
         for layer in ('cluster', 'sequencer'):
             self.outputs.run(f'{layer} status', '--dir', driver)
-        self.outputs.run('backup retire', 'nightly', *at)
+        self.outputs.run('backup retire', 'nightly', '--dir', driver)
         self.outputs.run('sequencer retire', 'idle', '--dir', driver)

@@ -310,7 +310,7 @@ class PlainCluster(BackupTest):
             return len(last) == 3 and last[0] == last[2] and last[0]['lag_bytes'] == 0 and last[0]['end']['position'] > 20000
         await_that(is_at_rest, 'a second without a new piece', 20, running)
         self.assert_sound()
-        self.ask('backup', 'retire', 'backup', *self.at)
+        self.ask('backup', 'retire', 'backup', '--dir', self.leader.driver_dir)
         self.assertEqual(running.wait(), 2)
         self.assertIn('retired', running.stderr)
         self.assertEqual(self.leader.status()['backups'], [])

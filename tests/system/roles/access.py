@@ -1,6 +1,5 @@
 """Walks every cell of the table in apps/manual/reference/access.md with real processes."""
 import concurrent.futures
-import hashlib
 import http.client
 import os
 import pathlib
@@ -16,7 +15,7 @@ from harness import FULMARD, IS_ROOT, SMALL, limit, run, udp_port
 from harness.certificates import ROLES
 from harness.config import write_secret
 from roles_rig import (CLUSTER, FEED, FULMAR, PEER, TRANSFERS, VISIT_ANSWERS, VISIT_REQUESTS, VISITS, RawClient, RolesTest,
-                       await_that, main, message)
+                       await_that, main, message, pass_of)
 
 ARCHIVE = os.environ.get('FULMAR_ARCHIVE', 'build/bin/fulmar-archive')
 TOP = pathlib.Path(__file__).resolve().parents[3]
@@ -31,7 +30,8 @@ def table():
     lines = (TOP / 'apps/manual/reference/access.md').read_text().partition('| way in |')[2].partition('\n\n')[0].splitlines()
     callers = [cell.strip() for cell in lines[0].split('|')[1:-1]]
     rows = [[cell.strip() for cell in line.split('|')[2:-1]] for line in lines[2:]]
-    return {row[0]: {caller: {'yes': True, 'no': False}[cell] for caller, cell in zip(callers, row[1:], strict=True)} for row in rows}
+    return {row[0]: {caller: {'yes': True, 'no': False}[cell] for caller, cell in zip(callers, row[1:], strict=True)}
+            for row in rows}
 
 
 class Kinds(unittest.TestCase):
@@ -53,12 +53,13 @@ class Caller:
         self.test, self.name = test, column.replace(' ', '-')
         self.principal = LOGINS.get(column, 'admin')
         self.credentials = f'{self.principal}:secret'.encode() if self.principal else b''
-        self.login = ['--credentials-file', write_secret(f'{test.scratch}/{self.name}.login', f'{self.principal} secret\n')] \
-            if self.principal else []
+        file = write_secret(f'{test.scratch}/{self.name}.login', f'{self.principal} secret\n')
+        self.login = ['--credentials-file', file] if self.principal else []
         self.user = NOBODY if column == 'other user' else []
         self.dir = f'{test.public}/{self.name}'
         links = ['--secure-dir', test.folder(f'{self.name}.{column}')] if column in ROLE_COLUMNS else []
-        test.start([*self.user, f'{test.public}/fulmard', '--dir', self.dir, *SMALL, '--allow-raw', *links]).await_line('ready in')
+        driver = test.start([*self.user, f'{test.public}/fulmard', '--dir', self.dir, *SMALL, '--allow-raw', *links])
+        driver.await_line('ready in')
 
     def start(self, *args):
         return self.test.start([*self.user, f'{self.test.public}/fulmar', *args, '--dir', self.dir])
@@ -151,8 +152,7 @@ class Cells(RolesTest):
 
     def read_feed(self, caller):
         """The member writes a tick each second. A caller without a login shows the pass of a wrong one."""
-        number = int(hashlib.sha256(b'feed ' + (caller.credentials or b'admin:guess')).hexdigest()[:15], 16)
-        tag = '' if caller.user else f'|gtag={number}'
+        tag = '' if caller.user else f'|gtag={pass_of(caller.credentials or b"admin:guess")}'
         return self.arrives(caller.start('sub', '--channel', self.feed(self.member) + tag, '--stream', FEED, '--count', 1))
 
     def run_replica(self, caller):
@@ -187,8 +187,8 @@ class Cells(RolesTest):
         if client.session < 0:
             return False, str(event)
         client.send(message(CLUSTER, 26, 'qqqi', client.term, client.session, 2, 0, data=[b'']))
-        ended_or_answered = client.next(lambda answer: struct.unpack_from('<H', answer, 2)[0] in (2, 27))
-        return struct.unpack_from('<H', ended_or_answered, 2)[0] == 27 and ended_or_answered[28:32] == bytes(4), str(ended_or_answered)
+        answer = client.next(lambda each: struct.unpack_from('<H', each, 2)[0] in (2, 27))  # an end, or a response
+        return struct.unpack_from('<H', answer, 2)[0] == 27 and answer[28:32] == bytes(4), str(answer)
 
     def delete_recording(self, caller):
         """The archive looks for the recording only after it has admitted the request."""
@@ -197,14 +197,15 @@ class Cells(RolesTest):
 
     def receive_stream(self, caller):
         channel = f'control=127.0.0.1:{udp_port()}|control-mode=dynamic'
-        sender = self.start([FULMAR, 'pub', '--dir', self.own.dir, '--channel', f'aeron:udp?{channel}|term-length=64k', '--message', 'x',
-                             '--timeout', 60])
+        sender = self.start([FULMAR, 'pub', '--dir', self.own.dir, '--channel', f'aeron:udp?{channel}|term-length=64k',
+                             '--message', 'x', '--timeout', 60])
         return self.arrives(caller.start('sub', '--channel', f'aeron:udp?endpoint=127.0.0.1:0|{channel}', '--count', 1), sender)
 
     def send_stream(self, caller, parameters=''):
-        channel = f'aeron:udp?endpoint=127.0.0.1:{udp_port()}|term-length=64k{parameters}'
+        endpoint = f'127.0.0.1:{udp_port()}'
+        channel = f'aeron:udp?endpoint={endpoint}|term-length=64k{parameters}'
         receiver = self.start([FULMAR, 'sub', '--dir', self.own.dir, '--channel', channel, '--count', 1])
-        await_that(lambda: channel.partition('=')[2].partition('|')[0] in self.own.fulmar('stat').stdout, 'the subscription', 20, receiver)
+        await_that(lambda: endpoint in self.own.fulmar('stat').stdout, 'the subscription', 20, receiver)
         return self.arrives(receiver, caller.start('pub', '--channel', channel, '--message', 'x', '--timeout', 60))
 
     def get(self, path, token=''):

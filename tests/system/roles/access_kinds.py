@@ -2,25 +2,26 @@
 
 # Only members send these, or they are only stored. So do the unnamed schemas of examples and services.
 CLOSED_SCHEMAS = '''
-    BridgeSchema CallSchema ComparisonSchema FilesSchema HistorySchema KeepingSchema LevelSchema LinkVitalsSchema MarkFileSchema
-    MemberSchema NoticeSchema Orders PledgingSchema RecoverySchema RelaySchema Schema SettingsSchema SilenceSchema SnapshotSchema
-    SuccessorSchema TroubleSchema ViewSchema VitalsSchema'''
+    BridgeSchema CallSchema ComparisonSchema FilesSchema HistorySchema KeepingSchema LevelSchema LinkVitalsSchema
+    MarkFileSchema MemberSchema NoticeSchema Orders PledgingSchema RecoverySchema RelaySchema Schema SettingsSchema
+    SilenceSchema SnapshotSchema SuccessorSchema TroubleSchema ViewSchema VitalsSchema'''
 
 # These open or keep the session, the visit or the login that the other requests need.
 ENVELOPES = '''
-    SessionConnectRequest SessionCloseRequest SessionKeepAlive ChallengeResponse VisitRequest VisitLogin VisitHello RemoteRequest
-    ForLeader AuthConnectRequest CloseSessionRequest KeepAliveRequest'''
+    SessionConnectRequest SessionCloseRequest SessionKeepAlive ChallengeResponse VisitRequest VisitLogin VisitHello
+    RemoteRequest ForLeader AuthConnectRequest CloseSessionRequest KeepAliveRequest'''
 
 NO_REQUESTS = '''
-    SequencerAnswer StandbysAnswer CanariesAnswer VersionsAnswer RetentionAnswer QuickStartsAnswer UncheckedAnswer PlacementsAnswer
-    LatencyAnswer ZonesAnswer MembersAnswer OperatorAnswer StatusAnswer LoginChallenge LoginAuthor AttendResponse InboxOffer Delivery
-    Batch Gone Refused Tick Snapshot Instruction ControlAnswer OpenAnswer OpenHistory Denial OpenRefusal Progress ProgressAndQueue
-    TailEntry ApplicationList SnapshotProgress SnapshotArriving Found FoundSource HistoryChecked BookmarkChecked InboxChunk TimerEvent
-    SessionOpenEvent SessionCloseEvent ClusterActionRequest NewLeadershipTermEvent MembershipChangeEvent SessionEvent NewLeaderEvent
-    Challenge AdminResponse SnapshotMarker ClientSession Timer ConsensusModule JoinLog BackupList EndConfirmed VisitAnswer Described
-    LogChunk FileChunk Reply ReadReply MemberSeat SeatKnown MembersNow RecordingSignalEvent RecordingStarted RecordingProgress
-    RecordingStopped RecordingSubscriptionDescriptor CatalogHeader RecordingDescriptorHeader RecordingDescriptor ControlResponse Ping
-    TopicAnswer
+    SequencerAnswer StandbysAnswer CanariesAnswer VersionsAnswer RetentionAnswer QuickStartsAnswer UncheckedAnswer
+    PlacementsAnswer LatencyAnswer ZonesAnswer MembersAnswer OperatorAnswer StatusAnswer LoginChallenge LoginAuthor
+    AttendResponse InboxOffer Delivery Batch Gone Refused Tick Snapshot Instruction ControlAnswer OpenAnswer OpenHistory
+    Denial OpenRefusal Progress ProgressAndQueue TailEntry ApplicationList SnapshotProgress SnapshotArriving Found
+    FoundSource HistoryChecked BookmarkChecked InboxChunk TimerEvent SessionOpenEvent SessionCloseEvent
+    ClusterActionRequest NewLeadershipTermEvent MembershipChangeEvent SessionEvent NewLeaderEvent Challenge AdminResponse
+    SnapshotMarker ClientSession Timer ConsensusModule JoinLog BackupList EndConfirmed VisitAnswer Described LogChunk
+    FileChunk Reply ReadReply MemberSeat SeatKnown MembersNow RecordingSignalEvent RecordingStarted RecordingProgress
+    RecordingStopped RecordingSubscriptionDescriptor CatalogHeader RecordingDescriptorHeader RecordingDescriptor
+    ControlResponse Ping TopicAnswer
     BackupQuery'''  # Everybody gets the same refusal for it.
 
 ROWS = {
@@ -33,9 +34,10 @@ ROWS = {
     "read the log's files and snapshots": '''
         Describe ReadLog ReadSnapshot ConfirmEnd SnapshotRead ArrivalQuery ListApplications ListBackups''',
     'run a replica': '''
-        CanaryRequest AttendRequest AttendBuild AttendTrace AttendRepairs AttendFault AttendStates AttendMember AttendRestart
-        AttendSnapshots AttendProgram AttendQuickSnapshot HangReport AttendParking AttendLevel AttendRules StateHash RunningStateHash
-        Diverged Report ReplicaVersion Standby SnapshotFailed ActsAs ActsAsWithRepairs ReadsAhead EagerBatch''',
+        CanaryRequest AttendRequest AttendBuild AttendTrace AttendRepairs AttendFault AttendStates AttendMember
+        AttendRestart AttendSnapshots AttendProgram AttendQuickSnapshot HangReport AttendParking AttendLevel AttendRules
+        StateHash RunningStateHash Diverged Report ReplicaVersion Standby SnapshotFailed ActsAs ActsAsWithRepairs
+        ReadsAhead EagerBatch''',
     "store an application's snapshot": 'SnapshotOffer SnapshotPart SnapshotFinish',
     'run a backup': 'ReportBackup',
     'retire a backup': 'RetireBackup OperatorVerb.RetireBackup',
@@ -45,21 +47,23 @@ ROWS = {
         ControlVerb.DropSnapshot ControlVerb.Switch ControlVerb.PlanSwitch ControlVerb.CancelSwitch ControlVerb.Skip
         ControlVerb.PlanChecks ControlVerb.Limit''',
     'give a `fulmar cluster` command': '''
-        SeatWanted OperatorVerb.Transfer OperatorVerb.Snapshot OperatorVerb.Suspend OperatorVerb.Resume OperatorVerb.Shutdown
-        OperatorVerb.Replace OperatorVerb.Remove OperatorVerb.Upgrade OperatorVerb.Add OperatorVerb.Promote OperatorVerb.Demote
-        OperatorVerb.Found''',
+        SeatWanted OperatorVerb.Transfer OperatorVerb.Snapshot OperatorVerb.Suspend OperatorVerb.Resume
+        OperatorVerb.Shutdown OperatorVerb.Replace OperatorVerb.Remove OperatorVerb.Upgrade OperatorVerb.Add
+        OperatorVerb.Promote OperatorVerb.Demote OperatorVerb.Found''',
     'ask for a snapshot as a stock client': 'AdminRequest',
     'list and replay recordings': '''
-        ArchiveIdRequest ListRecordingsRequest ListRecordingsForUriRequest ListRecordingRequest ListRecordingSubscriptionsRequest
-        FindLastMatchingRecordingRequest StartPositionRequest RecordingPositionRequest StopPositionRequest MaxRecordedPositionRequest
-        BoundedReplayRequest ReplayTokenRequest StopReplayRequest StopAllReplaysRequest TimeRequest''',
+        ArchiveIdRequest ListRecordingsRequest ListRecordingsForUriRequest ListRecordingRequest
+        ListRecordingSubscriptionsRequest FindLastMatchingRecordingRequest StartPositionRequest RecordingPositionRequest
+        StopPositionRequest MaxRecordedPositionRequest BoundedReplayRequest ReplayTokenRequest StopReplayRequest
+        StopAllReplaysRequest TimeRequest''',
     'record': '''
         StartRecordingRequest StartRecordingRequest2 ExtendRecordingRequest ExtendRecordingRequest2 StopRecordingRequest
         StopRecordingSubscriptionRequest StopRecordingByIdentityRequest KeepRecordingRequest''',
     'delete, change or replicate recordings': '''
-        TruncateRecordingRequest PurgeRecordingRequest DetachSegmentsRequest DeleteDetachedSegmentsRequest PurgeSegmentsRequest
-        AttachSegmentsRequest MigrateSegmentsRequest UpdateChannelRequest ReplicateRequest TaggedReplicateRequest ReplicateRequest2
-        StopReplicationRequest''',
+        TruncateRecordingRequest PurgeRecordingRequest DetachSegmentsRequest DeleteDetachedSegmentsRequest
+        PurgeSegmentsRequest AttachSegmentsRequest MigrateSegmentsRequest UpdateChannelRequest ReplicateRequest
+        TaggedReplicateRequest ReplicateRequest2 StopReplicationRequest''',
     'read a topic': 'TopicRequest',
-    "use a driver's directory": 'OperatorRequest SequencerCommand ClaimedAuthor CloseSession ScheduleTimer CancelTimer ServiceAck',
+    "use a driver's directory": '''
+        OperatorRequest SequencerCommand ClaimedAuthor CloseSession ScheduleTimer CancelTimer ServiceAck''',
 }

@@ -6,7 +6,7 @@ import sys
 
 from harness import release, run
 from harness.archive_rig import ARCHIVE, SMALL
-from roles_rig import (CLUSTER, FEED, FEED_PORT, FULMAR, HANDSHAKES, PEER, ROLES_PEER, RawClient, RolesTest, await_that,
+from roles_rig import (CLUSTER, FEED, FEED_PORT, FULMAR, HANDSHAKES, PASS, PEER, ROLES_PEER, RawClient, RolesTest, await_that,
                        counter, main, message, udp_port)
 
 RELEASE = sys.argv.pop() if len(sys.argv) > 1 else None
@@ -18,7 +18,7 @@ class Failover(RolesTest):
         channel = f'aeron:udp?endpoint=localhost:{udp_port()}'
         directory = f'{self.scratch}/archive-driver'
         self.start([ARCHIVE, '--dir', directory, '--archive-dir', f'{self.scratch}/archive', '--control-channel', channel,
-                    *SMALL],
+                    *SMALL, '--driver', f'receiver-group-tag={PASS}'],
                    env={'FULMAR_SECURE_DIR': self.folder('archive.member')}).await_line('ready in')
         recorder = self.start([FULMAR, 'archive', 'record', feeds[0], FEED, '--remote', '--dir', directory])
         recorder.await_line('recording 0')
@@ -28,9 +28,10 @@ class Failover(RolesTest):
 
     def test_a_new_leader(self):
         released = release.build(RELEASE, {'peer': 'tests/system/sequencer_peer'})['peer'] if RELEASE else PEER
-        leader = self.members(3, **{'open-replays': RELEASE == '579fdcf'})  # Its replays have no login.
+        leader = self.members(3, level=6 if RELEASE else 7)  # Earlier readers show no pass.
         survivors = [member for member in self.cluster.members if member is not leader]
-        stock, own = self.sealed_driver('stock.gateway', '--secure-peer', 'member'), self.sealed_driver('own.gateway')
+        stock = self.sealed_driver('stock.gateway', '--secure-peer', 'member', '--receiver-group-tag', PASS)
+        own = self.sealed_driver('own.gateway')
         replicas = [self.replica(stock, 'a', released), self.replica(own, 'b')]
         gateways = [self.gateway(stock, 'first', released), self.gateway(own, 'second')]
         self.await_answers(*gateways)

@@ -1,5 +1,4 @@
 """Logins hold at the feed, at a member that lacks them and off loopback, and can be switched on under load."""
-import hashlib
 import os
 import pathlib
 import re
@@ -11,15 +10,11 @@ from harness.cluster import NODE, PATIENT, Cluster
 from harness.config import write_secret
 from harness.network import Loopback
 from roles_rig import (FEED, FULMAR, INGRESS, PEER, SEQUENCER, VISIT_REQUESTS, VISITS, RawClient, RolesTest, await_that,
-                       connect_request, main, message)
+                       connect_request, main, message, pass_of)
 
 DEFAULTS = {'FULMAR_NODE_ALLOW_ANONYMOUS': None, 'FULMAR_ARCHIVE_ALLOW_ANONYMOUS': None}
 OPERATORS, OPERATOR_REQUESTS, STANDBY = 7104, 7110, 25  # a schema, a stream and a template
 ZEROS, KEY = '0' * 64, '5a' * 32
-
-
-def pass_of(text):
-    return int(hashlib.sha256(f'feed {text}'.encode()).hexdigest()[:15], 16)
 
 
 class LoginsTest(RolesTest):
@@ -44,8 +39,9 @@ class LoginsTest(RolesTest):
 
 class Feed(LoginsTest):
     def subscribe(self, member, shown=None):
-        tag = f'|gtag={pass_of(shown)}' if shown else ''
-        return self.start([FULMAR, 'sub', '--json', '--dir', self.clients.dir, '--stream', FEED, '--channel', self.feed(member) + tag])
+        tag = f'|gtag={pass_of(shown.encode())}' if shown else ''
+        return self.start([FULMAR, 'sub', '--json', '--dir', self.clients.dir, '--stream', FEED,
+                           '--channel', self.feed(member) + tag])
 
     def await_ticks(self, reader, count):
         """The member writes one each second."""
@@ -61,7 +57,7 @@ class Feed(LoginsTest):
         self.await_ticks(ann, 2)
         self.await_ticks(bob, 1)
         self.await_output(member, 'refused the feed to a reader at 127.0.0.1')
-        self.assertNotIn(str(pass_of('ann:one')), self.clients.fulmar('stat').stdout)
+        self.assertNotIn(str(pass_of(b'ann:one')), self.clients.fulmar('stat').stdout)
 
         write_secret(self.logins, 'admin secret\nann new\n')
         member.send_signal(signal.SIGHUP)
@@ -135,7 +131,8 @@ class Members(LoginsTest):
         for keys in (f'{ZEROS} {KEY}', f'{KEY} {ZEROS}', KEY):
             for member in members:
                 self.assertEqual(member.process.stop(), 0)
-                self.cluster.start(member, **self.with_logins, **{'key-file': write_secret(f'{self.scratch}/key{member.id}', keys)})
+                key_file = write_secret(f'{self.scratch}/key{member.id}', keys)
+                self.cluster.start(member, **self.with_logins, **{'key-file': key_file})
                 self.cluster.await_caught_up(member)
                 self.await_answers(gateway)
         self.assertEqual(stranger.wait(60), 1, stranger.output())
@@ -183,7 +180,8 @@ class Members(LoginsTest):
         self.cluster.start_all()
         follower = next(each for each in members if each is not self.cluster.leader())
         self.tool(self.clients, 'backup', 'run', f'{self.scratch}/backup', '--name', 'nightly', '--once')
-        self.assert_refused(self.client(self.clients, FULMAR, 'backup', 'retire', 'nightly'), 1, '"Only an admin retires a backup"')
+        refused = self.client(self.clients, FULMAR, 'backup', 'retire', 'nightly')
+        self.assert_refused(refused, 1, '"Only an admin retires a backup"')
         retire = [FULMAR, 'backup', 'retire', '--dir', follower.driver_dir]
         self.assert_refused(run([*retire, 'weekly']), 1, "no backup 'weekly': they know nightly")
         self.assertEqual(run([*retire, 'nightly']).stdout, 'retired the backup nightly\n')
@@ -192,7 +190,8 @@ class Members(LoginsTest):
 
     def test_off_loopback_a_member_needs_protection(self):
         def check(*args, address='192.0.2.1:20000'):
-            return run([NODE, '--id', 0, '--dir', self.scratch, '--members', f'0={address}', '--print-config', *args], env=DEFAULTS)
+            return run([NODE, '--id', 0, '--dir', self.scratch, '--members', f'0={address}', '--print-config', *args],
+                       env=DEFAULTS)
         logins = ['--credentials-file', self.logins]
         key, zeros = (['--key-file', write_secret(f'{self.scratch}/key{len(text)}', text)] for text in (KEY, f'{KEY} {ZEROS}'))
         links = ['--secure-dir', self.folder('m0.member')]

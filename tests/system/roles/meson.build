@@ -7,8 +7,8 @@ foreach name : ['access', 'failover', 'logins', 'other_users', 'rights', 'rounds
         depends: [fulmard_exe, fulmar_exe, fulmar_node_exe, fulmar_archive_exe, sequencer_peer, roles_peer],
         timeout: 300, kwargs: side_by_side)
 endforeach
-# Each builds its release once, in the user's cache. The first release has no sequencer.
-foreach commit : ['579fdcf', 'f94f2fc1', '725b6284', '4d1ab0a0', '93c2c880', 'e29665a5']
+# Each builds its release once, in the user's cache. The readers of the first two releases cannot log in.
+foreach commit : ['f94f2fc1', '725b6284', '4d1ab0a0', '93c2c880', 'e29665a5']
     test('system roles failover with ' + commit, system_python,
         args: [files('failover.py'), commit], env: system_env,
         depends: [fulmard_exe, fulmar_exe, fulmar_node_exe, fulmar_archive_exe, sequencer_peer, roles_peer],

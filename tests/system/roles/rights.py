@@ -3,7 +3,7 @@ import pathlib
 import struct
 
 from harness.certificates import ROLES, replace
-from roles_rig import (CLUSTER, FEED, FULMAR, INGRESS, PEER, SEQUENCER, TRANSFERS, VISIT_ANSWERS, VISIT_REQUESTS, VISITS,
+from roles_rig import (CLUSTER, FEED, FULMAR, INGRESS, PASS, PEER, SEQUENCER, TRANSFERS, VISIT_ANSWERS, VISIT_REQUESTS, VISITS,
                        RawClient, RolesTest, await_that, connect_request, main, message, udp_port)
 
 SESSION, WRITE, COMMAND = 'open a session', 'write', 'give commands'
@@ -33,7 +33,8 @@ class Rights(RolesTest):
         return attempt
 
     def read_feed(self, role):
-        reader = self.drivers[role].fulmar('sub', '--channel', self.feed(self.member), '--stream', FEED, '--count', 1)
+        channel = f'{self.feed(self.member)}|gtag={PASS}'
+        reader = self.drivers[role].fulmar('sub', '--channel', channel, '--stream', FEED, '--count', 1)
         return reader.output() if reader.returncode else ''
 
     def store_snapshot(self, role):

@@ -1,4 +1,5 @@
 """Members with sealed links, drivers with a role each, and a client that writes the protocol's messages itself."""
+import hashlib
 import os
 import struct
 import subprocess
@@ -18,6 +19,14 @@ CLUSTER, SEQUENCER, VISITS, TRANSFERS = 111, 7107, 7113, 7117  # schemas
 INGRESS, EGRESS, FEED, VISIT_REQUESTS, VISIT_ANSWERS = 101, 102, 110, 7113, 7114  # streams
 FEED_PORT = 4  # after the member's own
 LOGIN = b'admin:secret'
+
+
+def pass_of(credentials):
+    """Returns the `gtag` with which a stock subscriber joins a feed."""
+    return int(hashlib.sha256(b'feed ' + credentials).hexdigest()[:15], 16)
+
+
+PASS = pass_of(LOGIN)
 
 
 def counter(directory, kind):
