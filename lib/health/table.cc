@@ -140,7 +140,7 @@ constexpr auto kTable = std::to_array<KindRow>({
 
     // One member
     {Kind::kFeedOpen, "feed_open", kWarning, kCluster, "fulmar_troubles", "FulmarTroubleLasts",
-        "anybody who reaches the members can read the live feed without a login, because the level is below 7",
+        "[[{?sealed}any driver but a tenant|anybody who reaches the members]] can read the live feed without a login, because the level is below 7",
         "link the feed's readers with this release, and then run <cluster upgrade>"},
     {Kind::kNoLeader, "no_leader", kCritical, kMember, "fulmar_cluster_leader", "FulmarClusterWithoutLeader",
         "{it} knows no leader[[; its directory is empty, but member {caller} knows it from an existing "

@@ -251,7 +251,7 @@ TEST_CASE("visits: log that is purged is reported as gone") {
     CHECK(audit.download.failure()->fault == VisitFault::kGone);
 }
 
-TEST_CASE("visits: a replay needs a login, which is renewed after the member's restart") {
+TEST_CASE("visits: a replay needs a login, which is renewed after the member's restart, and ends with it") {
     Doorkeeper doorkeeper;
     VisitStage stage(1, &doorkeeper);
     stage.write(10);
@@ -263,6 +263,9 @@ TEST_CASE("visits: a replay needs a login, which is renewed after the member's r
     stage.member(0).draw_new_key();
     CHECK(asker.is_served());
     CHECK(asker.replay->refusal().empty());
+
+    stage.member(0).visits->tickets().revoke_all();
+    CHECK(stage.run_until([&] { return stage.member(0).replays->size() == 0; }, milliseconds(200)));
 }
 
 TEST_CASE("visits: a reader without credentials is told why it gets no replay") {

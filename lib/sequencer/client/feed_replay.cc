@@ -214,13 +214,9 @@ void FeedReplay::send_request(Instant now) {
     message.set<"position">(position_).set<"sessionId">(current_.session_id);
     message.data<"channel">("aeron:udp?endpoint=" + address_);
     if (const auto encoded = message.finish()) {
-        // The ticket follows the message, where older members do not look. A zero in its place tells the
-        // member that this reader can log in.
-        constexpr std::array<std::byte, 1> kNoTicket{};
         const auto ticket = login_ ? login_->ticket(current_.member) : std::span<const std::byte>();
         const auto tagged = cluster::with_call_tag<ReplayRequest>(*encoded, caller_.tag());
-        const std::array<std::span<const std::byte>, 2> pieces{
-            tagged, login_ && ticket.empty() ? kNoTicket : ticket};
+        const std::array<std::span<const std::byte>, 2> pieces{tagged, ticket};
         if (cluster_client::offer(*member.publication, pieces).is_ok() && !current_.sent_at) {
             current_.sent_at = now;
         }

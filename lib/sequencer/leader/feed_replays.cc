@@ -17,6 +17,7 @@ constexpr std::string_view kReaderChannel = "aeron:udp?endpoint=";
 /// A replay runs only this far ahead of what it has sent, because its reader may want a single message.
 constexpr std::int32_t kReplayWindow = 512 * 1024;
 constexpr Duration kReplayReaderTimeout = seconds(1);
+constexpr Duration kTicketCheckInterval = milliseconds(100);
 
 /// Returns the `host:port` of a channel that has only an endpoint, and otherwise nothing. The other
 /// parameters of a replay must be the log's.
@@ -59,7 +60,7 @@ void FeedReplays::on_request(
     if (!opened) {
         return report("a reader of the feed cannot be reached: " + opened.error().message);
     }
-    replays_.push_back({session_id, std::string(peer), std::move(replay)});
+    replays_.push_back({session_id, std::string(peer), {ticket.begin(), ticket.end()}, std::move(replay)});
 }
 
 void FeedReplays::on_stop(const sbe::Decoder<ReplayStop>& stop, std::string_view peer) {
@@ -73,10 +74,12 @@ void FeedReplays::on_stop(const sbe::Decoder<ReplayStop>& stop, std::string_view
 int FeedReplays::poll(Instant now, std::int64_t commit) {
     // SYNC(recording.position): release; the bytes below are in the files.
     committed_->position.store(std::min(commit, log_.written()), std::memory_order_release);
+    const bool checks_tickets = now >= check_tickets_at_;
+    check_tickets_at_ = checks_tickets ? now + kTicketCheckInterval : check_tickets_at_;
     int work = 0;
     for (const Replay& replay : replays_) {
-        // A cut may take the data that it has read ahead.
-        if (log_.is_cutting() || tickets_.is_closed()) {
+        // A cut may take the data that it has read ahead. A replay has no end, so it must end with its login.
+        if (log_.is_cutting() || (checks_tickets && !tickets_.check(replay.ticket, replay.peer))) {
             replay.replay->stop();
         }
         work += replay.replay->poll(now);

@@ -49,6 +49,7 @@ class FeedReplays {
     struct Replay {
         std::int32_t session_id = 0;
         std::string peer;
+        std::vector<std::byte> ticket;
         std::unique_ptr<cluster::LogReplay> replay;
     };
 
@@ -61,6 +62,7 @@ class FeedReplays {
     const cluster::VisitTickets& tickets_;
     std::shared_ptr<archive::LivePosition> committed_ = std::make_shared<archive::LivePosition>();
     std::vector<Replay> replays_;
+    Instant check_tickets_at_;
 };
 
 }  // namespace fulmar::sequencer

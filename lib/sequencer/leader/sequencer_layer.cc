@@ -235,9 +235,9 @@ class SequencerLayer final : public OrderLayer {
         std::ranges::copy(monitor_.troubles(), std::back_inserter(all));
         std::ranges::move(leader_.troubles(), std::back_inserter(all));
         if (leads() && member_.options.authenticator != nullptr &&
-            member_.options.link_mode != layout::LinkMode::kRequire &&
             member_.state.history().level < cluster::Level::kCautions) {
-            all.push_back({health::Kind::kFeedOpen});
+            all.push_back(health::Trouble{health::Kind::kFeedOpen}.when(
+                "sealed", member_.options.link_mode == layout::LinkMode::kRequire));
         }
         return all;
     }
