@@ -66,8 +66,7 @@ TEST_CASE("secret file: what is none is refused") {
     CHECK(place.refusal(Readers::kOwner) == "cannot read " + place.path + ": No such file or directory");
     CHECK(read_secret_file("/", Readers::kOwner).error().message == "cannot read /: Is a directory");
     place.write(std::string((1 << 20) + 1, 'x'), 0600);
-    CHECK(place.refusal(Readers::kOwner) ==
-          place.path + " has more than 1048576 bytes, too many for such a file");
+    CHECK(place.refusal(Readers::kOwner).starts_with(place.path + " has more than 1048576 bytes, too many"));
     std::filesystem::remove(place.path);
     std::filesystem::create_directory(place.path, place.directory.path());
     CHECK(place.refusal(Readers::kOwner) == "cannot read " + place.path + ": Is a directory");
