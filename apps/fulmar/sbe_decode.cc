@@ -12,6 +12,7 @@
 #include "apps/fulmar/sbe_schema.h"
 #include "apps/fulmar/sbe_verbs.h"
 #include "apps/fulmar/stream_options.h"
+#include "base/text_encoding.h"
 #include "drivers/files/whole_file.h"
 #include "drivers/flags/number_flags.h"
 #include "fulmar/fragment_assembler.h"
@@ -60,6 +61,8 @@ class Decoder {
 
     /// Prints exactly one line, so that a program can pair it with its message.
     void decode_hex(std::string_view digits) {
+        digits.remove_prefix(base::find_text_mark(digits).length);
+        digits.remove_suffix(digits.ends_with('\r') ? 1 : 0);
         std::vector<unsigned char> bytes(digits.size() / 2);
         bool is_hex = digits.size() % 2 == 0;
         for (std::size_t at = 0; is_hex && at < bytes.size(); ++at) {

@@ -198,6 +198,11 @@ Result<std::unique_ptr<port::Mapping>> FileMemoryMap::create_file(
         (void)::unlink(path.c_str());
         return reason;
     };
+    // Streams carry logins. So a group that may only watch the counters does not read them.
+    if (struct stat made{};
+        path.ends_with(".logbuffer") && ::fstat(fd.get(), &made) == 0 && (made.st_mode & S_IWGRP) == 0) {
+        (void)::fchmod(fd.get(), made.st_mode & S_IRWXU);
+    }
     struct statfs facts {};
     if (::fstatfs(fd.get(), &facts) != 0) {
         return drop_file(fail_errno("cannot examine", path, errno));

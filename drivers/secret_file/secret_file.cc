@@ -47,18 +47,24 @@ Status check_readers(const Descriptor& file, const std::string& path, Readers re
         errno = EISDIR;
         return cannot_read(path);
     }
+    if (S_ISCHR(facts.st_mode) && (facts.st_mode & S_IRWXO) != 0) {
+        return fail(ErrorCode::kGeneric, path + " is a device: name the file with the secrets");
+    }
     const auto refuse = [&](const std::string& who, const std::string& change) {
         return fail(ErrorCode::kGeneric,
-            path + ": " + who + " can read the secrets; " +
+            path + ": " + who + " the secrets; " +
                 (is_on_read_only_mount(file)
                         ? "mount the file with mode 0440 and this program's group (Kubernetes: defaultMode and fsGroup)"
                         : "chmod " + change + " " + path));
     };
+    if (readers != Readers::kEverybody && (facts.st_mode & S_IWOTH) != 0) {
+        return refuse("everybody can change", readers == Readers::kOwner ? "go=" : "o=");
+    }
     if (readers != Readers::kEverybody && (facts.st_mode & S_IROTH) != 0) {
-        return refuse("everybody", readers == Readers::kOwner ? "go-r" : "o-r");
+        return refuse("everybody can read", readers == Readers::kOwner ? "go-r" : "o-r");
     }
     if (readers == Readers::kOwner && (facts.st_mode & S_IRGRP) != 0 && !is_handed_over(file, facts)) {
-        return refuse("its group", "g-r");
+        return refuse("its group can read", "g-r");
     }
     return Done{};
 }

@@ -81,6 +81,14 @@ class StatusServer::Core {
         return page ? std::optional(http_answer(*page, request->method != "HEAD")) : std::nullopt;
     }
 
+    /// A foreign site can give its own name the address of loopback, and a browser then lets it read the
+    /// pages.
+    [[nodiscard]] bool is_own(std::string_view host) const {
+        const std::string_view address = options_.address;
+        return host.empty() || is_loopback_host(host) ||
+               host.substr(0, host.rfind(':')) == address.substr(0, address.rfind(':'));
+    }
+
     /// Returns nothing if the other thread will make the page.
     std::optional<StatusPage> page_for(Connections::Id connection, const HttpRequest& request, bool is_tls) {
         if (!is_tls && secrets_ != nullptr && !options_.security.takes_plain) {
@@ -91,7 +99,8 @@ class StatusServer::Core {
         }
         const bool uses_folder = secrets_ != nullptr && !is_loopback_ && options_.token.empty();
         const std::string token = uses_folder ? secrets_->token() : options_.token;
-        const bool is_trusted = token.empty() ? is_loopback_ : is_equal(request.token, token);
+        const bool is_trusted =
+            token.empty() ? is_loopback_ && (is_tls || is_own(request.host)) : is_equal(request.token, token);
         const auto found = pages_.find(std::string(request.path));
         const PageRequest asked{
             .query = std::string(request.query), .host = std::string(request.host), .is_trusted = is_trusted};
@@ -101,6 +110,12 @@ class StatusServer::Core {
                 page.text = "Send the token to read the reason.\n";
             }
             return page;
+        }
+        if (!is_trusted && token.empty() && is_loopback_) {
+            return StatusPage{.status = 403,
+                .text =
+                    "Without a token, the pages answer only as localhost: use that name, or set "
+                    "http-token-file; see \"The page needs a token\" in CHANGELOG.md\n"};
         }
         if (!is_trusted && token.empty()) {
             return StatusPage{.status = 401,

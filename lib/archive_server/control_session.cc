@@ -87,7 +87,7 @@ void ControlSession::decide(const Authenticator::Decision& decision, Instant now
             state_ = State::kChallenged;
             return;
         case Kind::kReject:
-            init_.rejection = "authentication rejected";
+            init_.rejection = "authentication rejected: give a login of the archive's `credentials-file`";
             state_ = State::kRejected;
             return;
     }

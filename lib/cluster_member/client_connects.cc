@@ -7,9 +7,9 @@
 #include "base/plant.h"
 #include "cluster/session_details.h"
 #include "cluster_member/peers.h"
+#include "cluster_member/sealing.h"
 #include "cluster_member/tenants.h"
 #include "config/aliases.h"
-#include "layout/link_counters.h"
 
 namespace fulmar::cluster {
 namespace {
@@ -232,7 +232,9 @@ void ClientConnects::obey(Pending& pending, archive::Authenticator::Decision dec
         pending.state = State::kAuthenticated;
     } else {
         answer(pending, {log_.term(), options_.id, true}, EventCode::kAuthenticationRejected,
-            "the credentials were not accepted");
+            pending.credentials.empty()
+                ? "the credentials were not accepted, as there were none: give a login, as by --credentials-file"
+                : "the credentials were not accepted: the login needs a line of the members' `credentials-file`");
     }
 }
 
@@ -264,7 +266,7 @@ bool ClientConnects::refuse_if_full(Pending& pending, const Leadership& leadersh
 /// On plain links only its id protects a session, so a stranger must not guess it. Ids must grow, and a step
 /// that shrinks with the rest of their range never exhausts them.
 SessionId ClientConnects::choose_id() const {
-    if (options_.authenticator == nullptr || options_.link_mode == layout::LinkMode::kRequire) {
+    if (options_.authenticator == nullptr || requires_sealing(options_)) {
         return next_session_id_;
     }
     const auto step_max = static_cast<std::uint64_t>(INT64_MAX - next_session_id_) >> kSessionStepShift;

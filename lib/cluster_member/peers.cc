@@ -1,6 +1,7 @@
 #include "cluster_member/peers.h"
 
 #include "cluster_member/options.h"
+#include "cluster_member/sealing.h"
 #include "cluster_member/tenants.h"
 #include "config/aliases.h"
 #include "config/channel_uri.h"
@@ -18,7 +19,8 @@ constexpr std::string_view kOutsideKey = "outside-login";
 std::string_view right_text(Right right) {
     switch (right) {
         case Right::kRead: return "do more than run its own gateways: use the secure-dir of another role";
-        case Right::kSession: return "open a session: use the secure-dir of a gateway or an operator";
+        case Right::kSession:
+            return "open a session: use the secure-dir of a gateway, or of an operator to query";
         case Right::kWrite: return "write: use the secure-dir of a gateway";
         case Right::kReplica: return "run a replica: use the secure-dir of a gateway";
         case Right::kStoreSnapshot: return "store a snapshot: use the secure-dir of a gateway";
@@ -30,7 +32,7 @@ std::string_view right_text(Right right) {
 
 /// Once links are required, only programs on members' drivers can have asked without a name.
 LinkRole nameless_role(const MemberOptions& options) {
-    return options.link_mode == layout::LinkMode::kRequire ? LinkRole::kMember : LinkRole::kReader;
+    return requires_sealing(options) ? LinkRole::kMember : LinkRole::kReader;
 }
 
 std::string_view rule_for_owner(const MemberOptions& options, std::string_view owner) {

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstddef>
+#include <set>
 
 namespace fulmar::config {
 namespace {
@@ -37,6 +38,7 @@ std::string why_not(std::string_view line, std::size_t words) {
 
 Result<std::vector<CredentialLine>> parse_credential_lines(std::string_view text) {
     std::vector<CredentialLine> lines;
+    std::set<std::string> shown;
     std::size_t number = 0;
     while (!text.empty()) {
         const std::size_t end = std::min(text.find_first_of("\r\n"), text.size());
@@ -63,9 +65,7 @@ Result<std::vector<CredentialLine>> parse_credential_lines(std::string_view text
         if (words.size() == 3) {
             entry.answered = words[0] + ":" + words[2];
         }
-        const bool is_known = std::any_of(lines.begin(), lines.end(),
-            [&](const CredentialLine& other) { return other.shown == entry.shown; });
-        if (is_known) {
+        if (!shown.insert(entry.shown).second) {
             return fail(ErrorCode::kGeneric, where + "this secret of " + words[0] + " is listed twice");
         }
         lines.push_back(std::move(entry));

@@ -129,7 +129,7 @@ std::string quoting_advice(std::string_view text, std::uint32_t line) {
     const std::string value(trimmed(text.substr(equals + 1)));
     const std::string mended = key + " = \"" + value + "\"";
     // A value that TOML takes as it stands is not the cause: the key may be there twice.
-    const bool helps = !value.empty() && key.size() <= kKeyLengthMax &&
+    const bool helps = !value.empty() && std::max(key.size(), value.size()) <= kKeyLengthMax &&
                        value.find_first_of("\"'[{") == std::string::npos &&
                        !toml::parse(key + " = " + value) && toml::parse(mended);
     return helps ? "; put the value in quotes: " + base::printable(mended) : "";

@@ -101,6 +101,10 @@ class Decode(SystemTest):
         self.assertEqual(two, {'message': 'Ping', 'template_id': 2, 'version': 1, 'fields': {'n': 3},
                                'position': len(first)})
 
+    def test_digits_as_windows_saves_them(self):
+        process = self.decode('--hex', self.write('digits', f'\ufeff{ping(3).hex()}\r\n'.encode()))
+        self.assertEqual(json_lines(process.stdout)[0].get('fields'), {'n': 3}, process.output())
+
     def test_stdin_and_summary(self):
         path = self.write('messages.bin', ping(1) + ping(2) + ping(3))
         for args in ([], ['-']):

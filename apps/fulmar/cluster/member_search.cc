@@ -142,7 +142,8 @@ Result<std::string> option_for_member(const SearchingVerb& verb, const std::stri
         return fail(ErrorCode::kGeneric, fmt::format("this machine's member in {} {}", dir, why));
     };
     if (has_closed_member(dir)) {
-        return refuse("is closed to this user: run the command as the member's user, or join its group");
+        return refuse(
+            "is closed to this user: run the command as the member's user, or join its group, which needs the member's umask 007");
     }
     if (verb.takes_driver_dir()) {
         return dir;

@@ -38,7 +38,7 @@ CallResult<Done> await_member_driver(const std::string& dir) {
     if (::access(cnc.c_str(), R_OK | W_OK) != 0 && errno == EACCES) {
         return fail(ErrorCode::kGeneric,
             fmt::format(
-                "{} is closed to this user: run the command as the member's user, or join its group; see \"Files are closed to other users\" in CHANGELOG.md",
+                "{} is closed to this user: run the command as the member's user, or join its group, which needs the member's umask 007; see \"Files are closed to other users\" in CHANGELOG.md",
                 dir));
     }
     // The heartbeat of a member whose clock differs from ours looks old, but it gets younger with each beat.

@@ -170,7 +170,7 @@ Status read_surviving_log(
 
 Result<cluster::Promise> read_promise(const std::string& dir) {
     const std::string path = dir + "/" + std::string(cluster::kVoteFileName);
-    const auto text = drivers::read_whole_file(path);
+    const auto text = drivers::read_whole_file(path, {.limit = 2 * std::size_t{cluster::kVoteSlotSpacing}});
     const auto bytes = text ? std::as_bytes(std::span(*text)) : std::span<const std::byte>();
     std::optional<cluster::Promise> latest;
     for (const std::size_t at : {std::size_t{0}, std::size_t{cluster::kVoteSlotSpacing}}) {

@@ -88,6 +88,11 @@ Result<Files> read_data_files(const std::vector<std::string>& paths, const Folde
 Result<Executable> read_executable(
     const std::string& path, const Files& data, const Folder& site, bool is_quiet) {
     FULMAR_TRY(bytes, read_regular_file(path));
+    if (bytes.starts_with("\xEF\xBB\xBF#!") ||
+        (bytes.starts_with("#!") && bytes.substr(0, bytes.find('\n')).ends_with('\r'))) {
+        return fail(ErrorCode::kGeneric,
+            path + " has a byte-order mark or CRLF, so Linux cannot run it: save it as plain UTF-8 with LF");
+    }
     const Blob program =
         Blob::of((bytes.starts_with("#!") ? "" : std::string(launcher_of(path))) + bytes, true);
     const bool is_binary = !program.bytes->starts_with("#!");

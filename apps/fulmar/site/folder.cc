@@ -10,10 +10,12 @@
 #include <unistd.h>
 #include <utility>
 
+#include "apps/fulmar/site/generations.h"
 #include "apps/fulmar/site/keyring.h"
 #include "apps/fulmar/site/steps.h"
 #include "backup/sha256.h"
 #include "base/hex.h"
+#include "base/text_encoding.h"
 #include "config/input_limits.h"
 #include "drivers/files/own_files.h"
 #include "drivers/files/whole_file.h"
@@ -22,6 +24,8 @@ namespace fulmar::site {
 namespace {
 
 namespace fs = std::filesystem;
+
+constexpr std::uintmax_t kTextLengthMax = 64 << 20;
 
 Unexpected<Error> cannot(const std::string& verb, const fs::path& path, int error = errno) {
     return fail(ErrorCode::kGeneric,
@@ -79,6 +83,26 @@ bool lies_in(const std::string& path, const std::string& folder) {
     return path.starts_with(folder) && (path.size() == folder.size() || path[folder.size()] == '/');
 }
 
+/// The files that people edit, or that the tools parse. Builds and hosts' folders may have any size.
+bool is_text(const std::string& path) {
+    return lies_in(path, "secrets") || lies_in(path, kAuthorityFolder) || path == kRenderedFile ||
+           path == kGenerationsFile || path.ends_with(".login") || path.contains(".secure/");
+}
+
+Result<std::string> read_text_file(const fs::path& path) {
+    std::error_code failed;
+    if (const std::uintmax_t length = fs::file_size(path, failed); !failed && length > kTextLengthMax) {
+        return config::beyond_limit(
+            path.string() + " has more than 64 MiB: copy it back from a backup of the site");
+    }
+    FULMAR_TRY(bytes, read_regular_file(path));
+    // Of the marks, only UTF-8's is sure to be one.
+    if (const base::TextMark mark = base::find_text_mark(bytes); mark.encoding == "UTF-8") {
+        bytes.erase(0, mark.length);
+    }
+    return bytes;
+}
+
 }  // namespace
 
 std::string hash_of(std::string_view bytes) {
@@ -129,7 +153,7 @@ Result<Blob> Folder::blob(const std::string& path) const {
         return cannot("read", root_ / path, ENOENT);
     }
     if (!known_.contains(path)) {
-        FULMAR_TRY(bytes, read_regular_file(root_ / path));
+        FULMAR_TRY(bytes, is_text(path) ? read_text_file(root_ / path) : read_regular_file(root_ / path));
         known_[path] = Blob::of(std::move(bytes), ::access((root_ / path).c_str(), X_OK) == 0);
     }
     return known_[path];

@@ -6,8 +6,8 @@
 #include "cluster/comparison_schema.h"
 #include "cluster/member_record.h"
 #include "cluster/settings_schema.h"
+#include "cluster_member/sealing.h"
 #include "health/zone_health.h"
-#include "layout/link_counters.h"
 
 namespace fulmar::cluster {
 namespace {
@@ -67,8 +67,7 @@ void PeerSettings::tell(raft::MemberId to) {
             .set<"durability">(static_cast<std::uint8_t>(options_.durability))
             .set<"writers">(options_.layer.writers_digest)
             .set<"loginNames">(options_.login_digests.names)
-            .set<"loginSecrets">(
-                options_.link_mode == layout::LinkMode::kRequire ? options_.login_digests.secrets : 0)
+            .set<"loginSecrets">(requires_sealing(options_) ? options_.login_digests.secrets : 0)
             .set<"usableUntil">(copy_of(options_.id).until)
             .set<"isPartial">(copy_of(options_.id).is_partial ? 1 : 0)
             .set<"isOutside">(is_outside ? 1 : 0);

@@ -11,8 +11,8 @@
 #include "base/plant.h"
 #include "cluster_member/health/health_watch.h"
 #include "cluster_member/operators/operator_handler.h"
+#include "cluster_member/sealing.h"
 #include "cluster_member/snapshot_keeper.h"
-#include "layout/link_counters.h"
 #include "sequencer/leader/application_listing.h"
 #include "sequencer/leader/control/control_requests.h"
 #include "sequencer/leader/control/operator_commands.h"
@@ -237,7 +237,7 @@ class SequencerLayer final : public OrderLayer {
         if (leads() && member_.options.authenticator != nullptr &&
             member_.state.history().level < cluster::Level::kCautions) {
             all.push_back(health::Trouble{health::Kind::kFeedOpen}.when(
-                "sealed", member_.options.link_mode == layout::LinkMode::kRequire));
+                "sealed", cluster::requires_sealing(member_.options)));
         }
         return all;
     }

@@ -83,6 +83,11 @@ class Https(SystemTest):
         self.assertEqual([ask('/metrics', token)[0] for ask in (self.get, self.plain) for token in ('secret', 'other')],
                          [401, 200] * 2)
 
+    def test_a_foreign_name_for_loopback_gets_only_the_probes(self):
+        self.serve('--secure', 'send', address='0')
+        self.assertEqual([self.plain(path)[0] for path in ('/metrics', '/healthz')], [403, 200])
+        self.assertEqual(answer_to(self.connect(), b'GET /metrics HTTP/1.1\r\nHost: localhost:1\r\n\r\n')[0], 200)
+
     def test_the_first_rounds_serve_both(self):
         for mode in ('accept', 'send'):
             daemon = self.serve('--secure', mode)

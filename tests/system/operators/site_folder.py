@@ -159,6 +159,9 @@ class SiteFolder(SystemTest):
         script = source / '__main__.py'
         script.write_text('import rules')
         self.assert_refused(self.try_change('application', script), 1, '#!/usr/bin/env python3')
+        for saved in b'\xef\xbb\xbf#!/usr/bin/env python3\n', b'#!/usr/bin/env python3\r\n':
+            script.write_bytes(saved)
+            self.assert_refused(self.try_change('application', script), 1, 'UTF-8 with LF')
         script.write_text('#!/usr/bin/env python3\nimport rules')
         before = self.files()
         refused = self.try_change('application', script)
@@ -167,6 +170,17 @@ class SiteFolder(SystemTest):
         zipapp.create_archive(source, self.top / 'ledger.pyz')
         self.change('application', self.top / 'ledger.pyz')
         self.assertIn('ledger', run([self.site / 'host2/programs/ledger.v3']).stdout)
+
+    def test_a_byte_order_mark_does_not_hide_a_login_from_its_change(self):
+        self.make('--plain')
+        logins = self.site / 'secrets/logins'
+        name, former = logins.read_text().split()[:2]
+        logins.write_bytes(b'\xef\xbb\xbf' + logins.read_bytes())
+        for _ in range(3):
+            self.change('rotate-login', name)
+            self.assertEqual(self.deploy('teller', '10.0.0.20').returncode, 0)
+            self.assertEqual(self.deploy().returncode, 0)
+        self.assertNotIn(former, (self.site / 'host1/etc/prod/logins').read_text())
 
     def test_no_host_is_left_out(self):
         self.make()

@@ -5,7 +5,7 @@ import shutil
 import stat
 import unittest
 
-from harness import FULMAR, IS_ROOT, SystemTest, main, run, udp_ports
+from harness import FULMAR, IS_ROOT, SystemTest, await_that, main, run, udp_ports
 from harness.archive_rig import ARCHIVE
 
 
@@ -45,6 +45,15 @@ class OtherUsers(SystemTest):
         modes = {str(path): path.lstat().st_mode for path in [top, *top.rglob('*')] if not path.is_symlink()}
         self.assertEqual([path for path, mode in modes.items() if mode & stat.S_IRWXO], [])
         self.assertEqual([stat.S_IMODE(modes[f'{top}/{name}']) for name in ('events', 'memory/node/cnc.dat')], [0o660] * 2)
+
+    def test_a_group_that_only_watches_cannot_read_streams(self):
+        os.umask(0o022)
+        driver = self.driver()
+        self.start([FULMAR, 'pub', '--channel', 'aeron:ipc', '--message', 'x', '--dir', driver.dir])
+        buffer = await_that(lambda: next((path for path in pathlib.Path(driver.dir).rglob('*.logbuffer') if path.stat().st_size),
+                                         None), 'a buffer')
+        self.assertEqual([stat.S_IMODE(path.stat().st_mode) for path in (buffer, pathlib.Path(driver.dir, 'cnc.dat'))],
+                         [0o600, 0o640])
 
     def test_a_start_closes_the_directory_of_an_earlier_release(self):
         for name, before, after in ('old', 0o755, 0o750), ('shared', 0o1777, 0o1777):

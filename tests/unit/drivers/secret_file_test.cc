@@ -56,9 +56,10 @@ TEST_CASE("secret file: is refused when more can read it, with the command that 
     place.write("shared", 0640);
     CHECK(place.refusal(Readers::kOwner) ==
           place.path + ": its group can read the secrets; chmod g-r " + place.path);
-    // Whoever may only write cannot read.
     place.write("strange", 0622);
-    CHECK(place.refusal(Readers::kOwner).empty());
+    CHECK(place.refusal(Readers::kOwnerAndGroup) ==
+          place.path + ": everybody can change the secrets; chmod o= " + place.path);
+    CHECK(read_secret_file("/dev/zero", Readers::kOwner).error().message.contains("is a device"));
 }
 
 TEST_CASE("secret file: what is none is refused") {
