@@ -32,7 +32,7 @@ class ProtectingPath : public UserPath {
   public:
     /// if_empty: a clause that says what would then be unprotected.
     explicit ProtectingPath(std::string_view if_empty) : if_empty_(if_empty) {}
-
+    // NOLINTNEXTLINE(bugprone-derived-method-shadowing-base-method): settings call it by its own type
     [[nodiscard]] Result<std::string> parse(std::string_view text) const;
 
   private:

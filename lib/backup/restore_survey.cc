@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/assert.h"
+
 namespace fulmar::backup {
 namespace {
 
@@ -138,12 +140,14 @@ void RestoreSurvey::look_at_next_gap() {
 }
 
 void RestoreSurvey::read_later_limits() {
-    is_done_ = later_limits_->poll();
+    FULMAR_ASSERT(later_limits_.has_value(), "the limits are being read");
+    auto& later = *later_limits_;
+    is_done_ = later.poll();
     if (!is_done_) {
         return;
     }
-    plan_.later_limits = later_limits_->changes();
-    if (const auto& error = later_limits_->error()) {
+    plan_.later_limits = later.changes();
+    if (const auto& error = later.error()) {
         plan_.warnings.push_back(
             "limits on gateways may be older than the backup's end, so check them with `fulmar status`: " +
             error->message);

@@ -63,7 +63,9 @@ class SequencerOperators(SequencerTest):
         self.assertEqual(unknown.returncode, 1)
         self.assert_one_line(unknown, "nobody has written as 'askr'")
         self.assert_done(self.halt('asker', *operator))
-        self.assert_refused(gateway, 1, "an operator has halted 'asker'")
+        # A second line names the messages that were on their way, if there were any.
+        self.assertEqual(gateway.wait(), 1)
+        self.assertRegex(gateway.stderr, "^an operator has halted 'asker'.*\n('asker' closes.*\n)?$")
         self.assert_done(self.halt('counter', *operator))
         self.assert_refused(replica, 1, "'counter' ended at index", 'an operator has halted it')
         self.assert_refused(self.peer('ask', '--count', 100, *trader), 1, "an operator has halted 'asker'")

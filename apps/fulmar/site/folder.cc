@@ -52,7 +52,9 @@ Status with_scratch(const fs::path& parent, const std::map<std::string, Blob>& f
     const fs::path top(path);
     Status done = Done{};
     for (const auto& [name, file] : files) {
-        (void)drivers::make_folders((top / name).parent_path());  // The write then fails.
+        if (const std::error_code error = drivers::make_folders((top / name).parent_path())) {
+            done = cannot("write", top / name, error.value());
+        }
         done = done ? write_synced(top / name, *file.bytes, file.is_program ? 0700 : 0600) : done;
     }
     done = done ? use(top) : done;
@@ -252,7 +254,9 @@ Status Folder::move_in(const fs::path& scratch) const {
             FULMAR_TRY_VOID(replace_linked(real, written_.at(name)));
             continue;
         }
-        (void)drivers::make_folders((root_ / name).parent_path());
+        if (const std::error_code error = drivers::make_folders((root_ / name).parent_path())) {
+            return cannot("replace", root_ / name, error.value());
+        }
         if (::rename((scratch / name).c_str(), (root_ / name).c_str()) != 0) {
             return cannot("replace", root_ / name);
         }
