@@ -19,6 +19,7 @@ const std::string gateway_name = "teller.gateway.test";
 const std::string other_gateway_name = "till.gateway.test";
 const std::string operator_name = "night.operator.test";
 const std::string member_name = "m0.member.test";
+// NOLINTNEXTLINE(bugprone-throwing-static-initialization): a test may end without memory
 const std::string archive_name = "archive.gateway.test";
 const std::string any_port = "aeron:udp?endpoint=localhost:0";
 

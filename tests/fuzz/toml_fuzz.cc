@@ -3,6 +3,7 @@
 #include "config/toml_keys.h"
 #include "fuzz.h"
 
+// NOLINTNEXTLINE(bugprone-throwing-static-initialization): a test may end without memory
 FUZZ_TARGET(toml)(const std::uint8_t* data, std::size_t size) {
     const std::string text(reinterpret_cast<const char*>(data), size);
     const auto keys = fulmar::config::read_toml_keys(text, "f");

@@ -77,7 +77,10 @@ class LostDisks(ClusterTest):
         top = run([FULMAR, 'top', '--once', '--dir', f'{self.scratch}/driver{leader}'])
         self.assertNotIn('lost its disk', self.verb(leader, 'status').stdout + top.stdout)
         self.assertEqual(self.verb(leader, 'replace', member).returncode, 0)
-        self.await_readiness([member], 200)
+        # It votes again. But it would promise less than the others, so it serves nobody.
+        await_that(lambda: 'restarted' not in {each['name'] for at in (leader, member) for each in self.status(at)['troubles']},
+                   'its vote', 30)
+        await_that(lambda: self.readiness(member)[0] == 503 and 'differs' in self.readiness(member)[1], 'the reason', 30)
 
         self.nodes[member].stop()
         self.start_member(member)
