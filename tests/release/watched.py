@@ -127,7 +127,7 @@ class Watched:
         self.read_pages(members[leader], driver, '/statusz', '/api/service')
         self.outputs.run('sequencer promote', 'counter', 'b', *at)
         self.outputs.run('sequencer halt', 'idle', *at)
-        self.outputs.run('sequencer log', '--end', '--dir', driver, '--members', addresses)
+        self.outputs.run('sequencer log', '--end', *at)
         self.outputs.run('sequencer switch', 'counter', '--to', 1, '--dry-run', '--dir', driver)
         self.backup(at, driver)
         follower = (leader + 1) % 3

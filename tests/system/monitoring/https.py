@@ -24,8 +24,9 @@ def answer_to(connection, request):
     return int(head.split()[1]), body.decode()
 
 
-def request_for(path, token=None, more=''):
-    return f'GET {path} HTTP/1.1\r\nHost: a\r\n{more}{f"Authorization: Bearer {token}" if token else "A: b"}\r\n\r\n'.encode()
+def request_for(path, token=None, more='', host='a'):
+    last = f'Authorization: Bearer {token}' if token else 'A: b'
+    return f'GET {path} HTTP/1.1\r\nHost: {host}\r\n{more}{last}\r\n\r\n'.encode()
 
 
 class Https(SystemTest):
@@ -57,8 +58,8 @@ class Https(SystemTest):
     def get(self, path, token=None, more=''):
         return answer_to(self.tls(), request_for(path, token, more))
 
-    def plain(self, path, token=None):
-        return answer_to(self.connect(), request_for(path, token))
+    def plain(self, path, token=None, host='localhost:1'):
+        return answer_to(self.connect(), request_for(path, token, host=host))
 
     def test_off_loopback_only_the_probes_need_no_token(self):
         self.serve()
@@ -85,8 +86,8 @@ class Https(SystemTest):
 
     def test_a_foreign_name_for_loopback_gets_only_the_probes(self):
         self.serve('--secure', 'send', address='0')
-        self.assertEqual([self.plain(path)[0] for path in ('/metrics', '/healthz')], [403, 200])
-        self.assertEqual(answer_to(self.connect(), b'GET /metrics HTTP/1.1\r\nHost: localhost:1\r\n\r\n')[0], 200)
+        self.assertEqual([self.plain(path, host='other.test')[0] for path in ('/metrics', '/healthz')], [403, 200])
+        self.assertEqual(self.plain('/metrics')[0], 200)
 
     def test_the_first_rounds_serve_both(self):
         for mode in ('accept', 'send'):
