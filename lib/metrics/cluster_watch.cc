@@ -12,6 +12,7 @@
 #include "metrics/member_reading.h"
 #include "metrics/trail.h"
 #include "sequencer/leader/status/counters.h"
+#include "sequencer/leader/status/feed_counter.h"
 
 namespace fulmar::metrics {
 namespace {
@@ -49,6 +50,9 @@ void judge_order(const CounterValues& own, health::Troubles& found) {
     if (const std::int64_t taken = own.find(of_order::kSourceIds).value_or(0);
         taken >= sequencer::kSourceIdsAlarm) {
         found.push_back(Trouble{Kind::kSourceIdsLow}.with("taken", taken));
+    }
+    if (const std::int64_t open = own.find(of_order::kFeedOpen).value_or(0); open > 0) {
+        found.push_back(Trouble{Kind::kFeedOpen}.when("sealed", open > 1));
     }
     if (own.find(of_order::kLimits).value_or(0) > 0) {
         found.push_back({Kind::kLimited});

@@ -9,6 +9,7 @@
 #include "base/bytes.h"
 #include "base/digest.h"
 #include "base/plant.h"
+#include "client/pending_counter.h"
 #include "cluster_member/health/health_watch.h"
 #include "cluster_member/operators/operator_handler.h"
 #include "cluster_member/sealing.h"
@@ -24,6 +25,7 @@
 #include "sequencer/leader/options.h"
 #include "sequencer/leader/order_layer.h"
 #include "sequencer/leader/retention_handler.h"
+#include "sequencer/leader/status/feed_counter.h"
 #include "sequencer/leader/status/latency_status.h"
 #include "sequencer/leader/status/monitor.h"
 #include "sequencer/leader/status/placements.h"
@@ -192,6 +194,7 @@ class SequencerLayer final : public OrderLayer {
             return Unexpected{*feed_.error()};
         }
         commands_.poll(now);
+        show_open_feed();
         int work = replays_.poll(now, feed_limit());
         work += places_.poll(now);
         work += retention_handler_.poll(now);
@@ -234,8 +237,7 @@ class SequencerLayer final : public OrderLayer {
             retention_handler_.retention().view().alarms, std::back_inserter(all), &RetentionAlarm::trouble);
         std::ranges::copy(monitor_.troubles(), std::back_inserter(all));
         std::ranges::move(leader_.troubles(), std::back_inserter(all));
-        if (leads() && member_.options.authenticator != nullptr &&
-            member_.state.history().level < cluster::Level::kCautions) {
+        if (is_feed_open()) {
             all.push_back(health::Trouble{health::Kind::kFeedOpen}.when(
                 "sealed", cluster::requires_sealing(member_.options)));
         }
@@ -313,6 +315,25 @@ class SequencerLayer final : public OrderLayer {
         return action;
     }
 
+    [[nodiscard]] bool is_feed_open() const {
+        return member_.options.authenticator != nullptr && leads() &&
+               member_.state.history().level < cluster::Level::kCautions;
+    }
+
+    void show_open_feed() {
+        if (!is_feed_open()) {
+            feed_open_.reset();
+            return;
+        }
+        if (!feed_open_) {
+            feed_open_.emplace(member_.client,
+                CounterSpec{.type_id = counter_type::kFeedOpen, .key = {}, .label = "Sequencer feed open"});
+        }
+        if (feed_open_->poll()) {
+            feed_open_->set(cluster::requires_sealing(member_.options) ? 2 : 1);
+        }
+    }
+
     /// A standby's announcement has no login, so it counts only beside that standby's heartbeats.
     [[nodiscard]] bool has_logged_in(std::span<const std::byte> message) const {
         const auto standby = sbe::Decoder<Standby>::decode(message);
@@ -386,6 +407,7 @@ class SequencerLayer final : public OrderLayer {
     OperatorCommands commands_;
     Acceptances acceptances_;
     Monitor monitor_;
+    std::optional<client::PendingCounter> feed_open_;
 };
 
 }  // namespace

@@ -23,6 +23,7 @@
 #include "sequencer/client/gateway/gateway_trouble_counter.h"
 #include "sequencer/client/process_counters.h"
 #include "sequencer/leader/status/counters.h"
+#include "sequencer/leader/status/feed_counter.h"
 #include "tests/unit/metrics/fact_counters.h"
 
 namespace fulmar {
@@ -52,6 +53,7 @@ Values symptoms_of(Kind kind) {
         case Kind::kDiskAtReserve: return {{order::kDiskAtReserve, 1}};
         case Kind::kRetentionShortened: return {{order::kRetentionShortened, 1}};
         case Kind::kSourceIdsLow: return {{order::kSourceIds, 60'000}};
+        case Kind::kFeedOpen: return {{order::kFeedOpen, 1}};
         case Kind::kLimited: return {{order::kLimits, 1}};
         case Kind::kTenantsNameHeld: return {{order::kTenantsNamesHeld, 1}};
         case Kind::kOverloaded: return {{order::kIsOverloaded, 1}};
