@@ -47,7 +47,7 @@ Status check_readers(const Descriptor& file, const std::string& path, Readers re
         errno = EISDIR;
         return cannot_read(path);
     }
-    if (S_ISCHR(facts.st_mode) && (facts.st_mode & S_IRWXO) != 0) {
+    if (readers != Readers::kEverybody && S_ISCHR(facts.st_mode) && (facts.st_mode & S_IRWXO) != 0) {
         return fail(ErrorCode::kGeneric, path + " is a device: name the file with the secrets");
     }
     const auto refuse = [&](const std::string& who, const std::string& change) {

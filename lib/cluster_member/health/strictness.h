@@ -3,10 +3,13 @@
 /// threads: the member's.
 #pragma once
 
+#include <algorithm>
 #include <array>
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <optional>
+#include <ranges>
 #include <string_view>
 #include <utility>
 
@@ -34,6 +37,11 @@ class Strictness {
     /// Returns the first setting in which the member is too lax to serve.
     [[nodiscard]] std::optional<Lack> lack_of(raft::MemberId member, const raft::Membership& members) const {
         for (std::size_t setting = 0; setting < ranks_.size(); ++setting) {
+            // Members judge often and usually agree, and a count of quorums allocates.
+            const auto ranks = ranks_[setting] | std::views::values;
+            if (std::ranges::adjacent_find(ranks, std::not_equal_to{}) == ranks.end()) {
+                continue;
+            }
             if (const auto stricter = stricter_than(member, ranks_[setting], members)) {
                 return Lack{static_cast<Setting>(setting), *stricter};
             }
