@@ -98,11 +98,11 @@ Result<std::string> read_text_file(const fs::path& path) {
             path.string() + " has more than 64 MiB: copy it back from a backup of the site");
     }
     FULMAR_TRY(bytes, read_regular_file(path));
-    // Of the marks, only UTF-8's is sure to be one.
-    if (const base::TextMark mark = base::find_text_mark(bytes); mark.encoding == "UTF-8") {
-        bytes.erase(0, mark.length);
+    auto text = base::marked_to_utf8(bytes);
+    if (!text) {
+        return fail(ErrorCode::kGeneric, path.string() + " " + text.error().message);
     }
-    return bytes;
+    return text;
 }
 
 }  // namespace

@@ -172,10 +172,16 @@ class SiteFolder(SystemTest):
         self.assertIn('ledger', run([self.site / 'host2/programs/ledger.v3']).stdout)
 
     def test_a_byte_order_mark_does_not_hide_a_login_from_its_change(self):
+        self.change_first_login('utf-8-sig')
+
+    def test_utf_16_does_not_hide_a_login_from_its_change(self):
+        self.change_first_login('utf-16')
+
+    def change_first_login(self, encoding):
         self.make('--plain')
         logins = self.site / 'secrets/logins'
         name, former = logins.read_text().split()[:2]
-        logins.write_bytes(b'\xef\xbb\xbf' + logins.read_bytes())
+        logins.write_text(logins.read_text(), encoding)
         for _ in range(3):
             self.change('rotate-login', name)
             self.assertEqual(self.deploy('teller', '10.0.0.20').returncode, 0)

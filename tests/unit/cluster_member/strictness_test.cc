@@ -1,4 +1,4 @@
-// Who may serve when members protect differently, and which passes open the feed.
+// Tests which member serves when security settings differ, and which passes a feed accepts.
 #include "cluster_member/health/strictness.h"
 
 #include <vector>
