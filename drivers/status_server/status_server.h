@@ -29,8 +29,8 @@ struct PageSecurity {
 
 struct StatusServerOptions {
     std::string address;  ///< host:port, or a port on loopback. Port 0 is any that is free.
-    /// What readers have to send as `Authorization: Bearer TOKEN`. Without any, only loopback serves all
-    /// pages.
+    /// Readers send it as `Authorization: Bearer TOKEN`.
+    /// A server off loopback that has no token serves only `open_paths`.
     std::string token;
     /// These pages need no token and wait for no other page, so they have to be quick to make. A reader
     /// without the token learns that one has failed, but not why.

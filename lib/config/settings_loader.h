@@ -29,12 +29,12 @@ struct SettingOrigin {
     std::string where = "default";
 };
 
-/// Which names belong to a program, and what they are worth.
 struct RemovedSetting {
     std::string_view name;
     std::string_view step;  ///< its title in CHANGELOG.md
 };
 
+/// Which names belong to a program, and what they are worth.
 struct SettingScope {
     /// Before our own names in the environment: FULMAR_MTU_LENGTH. They go before Aeron's.
     std::string_view env_prefix = "FULMAR_";
