@@ -8,6 +8,8 @@
 namespace fulmar::archive {
 namespace {
 
+constexpr Duration kRefusalWarningInterval = seconds(10);
+
 /// Takes the same time wherever they differ, so that a secret cannot be guessed letter by letter.
 bool is_same(std::string_view known, std::span<const std::byte> shown) {
     unsigned difference = known.size() == shown.size() ? 0 : 1;
@@ -16,13 +18,6 @@ bool is_same(std::string_view known, std::span<const std::byte> shown) {
         difference |= static_cast<unsigned char>(known[i]) ^ theirs;
     }
     return difference == 0;
-}
-
-/// Older clients send the mark of their file as a part of the principal.
-std::span<const std::byte> without_byte_order_mark(std::span<const std::byte> shown) {
-    constexpr std::string_view kMark = "\xEF\xBB\xBF";
-    const bool has_mark = shown.size() >= kMark.size() && is_same(kMark, shown.first(kMark.size()));
-    return shown.subspan(has_mark ? kMark.size() : 0);
 }
 
 std::vector<std::byte> bytes_of(std::string_view text) {
@@ -58,25 +53,27 @@ bool Credentials::knows(std::span<const std::byte> principal) const {
 
 bool Credentials::replace(std::vector<CredentialLine> lines) {
     const std::vector<CredentialLine> former = std::exchange(entries_, std::move(lines));
-    explained_.clear();
     std::erase_if(challenged_, [this](const auto& each) { return !has(each.second); });
     return !std::ranges::all_of(former, [this](const CredentialLine& each) { return has(each); });
 }
 
-void Credentials::explain_if_cut(
-    const CredentialLine& entry, std::string_view known, std::span<const std::byte> shown) {
-    const std::size_t hash = known.find('#');
-    if (hash != std::string_view::npos && is_same(known.substr(0, hash), shown) && on_warning_ &&
-        explained_.insert(entry.number).second) {
+/// An unknown name is not shown, since it may be a secret in the wrong place.
+Authenticator::Decision Credentials::reject(std::span<const std::byte> shown, Instant now) {
+    if (!shown.empty() && on_warning_ && now >= warn_at_) {
+        warn_at_ = now + kRefusalWarningInterval;
+        const std::span name(shown.begin(), std::ranges::find(shown, std::byte{':'}));
+        const std::string whose =
+            knows(name) ? "a wrong secret of '" +
+                              std::string(reinterpret_cast<const char*>(name.data()), name.size()) + "'"
+                        : "a login with an unknown name";
         on_warning_(
-            "line " + std::to_string(entry.number) + ": refused a client of '" + entry.principal +
-            "' that sent the secret only up to its #, as older clients do; update the client, or choose a secret without #");
+            "refused " + whose + ": correct that client's login; refusals of the next 10 s get no line");
     }
+    return {Decision::Kind::kReject, {}};
 }
 
 Authenticator::Decision Credentials::on_connect(
-    std::int64_t session_id, std::span<const std::byte> credentials, Instant /*now*/) {
-    credentials = without_byte_order_mark(credentials);
+    std::int64_t session_id, std::span<const std::byte> credentials, Instant now) {
     std::optional<std::size_t> found;
     for (std::size_t i = 0; i < entries_.size(); ++i) {
         if (is_same(entries_[i].shown, credentials)) {
@@ -84,10 +81,7 @@ Authenticator::Decision Credentials::on_connect(
         }
     }
     if (!found) {
-        for (const CredentialLine& entry : entries_) {
-            explain_if_cut(entry, entry.shown, credentials);
-        }
-        return {Decision::Kind::kReject, {}};
+        return reject(credentials, now);
     }
     const CredentialLine& entry = entries_[*found];
     if (entry.answered.empty()) {
@@ -98,19 +92,17 @@ Authenticator::Decision Credentials::on_connect(
 }
 
 Authenticator::Decision Credentials::on_challenge_response(
-    std::int64_t session_id, std::span<const std::byte> credentials, Instant /*now*/) {
+    std::int64_t session_id, std::span<const std::byte> credentials, Instant now) {
     const auto found = challenged_.find(session_id);
     if (found == challenged_.end()) {
         return {Decision::Kind::kReject, {}};
     }
     const CredentialLine entry = std::move(found->second);
     challenged_.erase(found);
-    credentials = without_byte_order_mark(credentials);
     if (is_same(entry.answered, credentials)) {
         return {Decision::Kind::kAccept, bytes_of(entry.principal)};
     }
-    explain_if_cut(entry, entry.answered, credentials);
-    return {Decision::Kind::kReject, {}};
+    return reject(credentials, now);
 }
 
 }  // namespace fulmar::archive

@@ -15,7 +15,6 @@
 #include <string>
 #include <string_view>
 #include <unordered_map>
-#include <unordered_set>
 #include <vector>
 
 #include "archive/auth.h"
@@ -29,9 +28,7 @@ using config::parse_credential_lines;
 
 class Credentials final : public Authenticator {
   public:
-    /// Hears of a list that lets nobody in, and once for each line of a client that cut its secret at a `#`.
-    /// The client itself is not told, as that would confirm the beginning of a secret to somebody who
-    /// guesses.
+    /// Hears of a list that lets nobody in, and of a wrong login once in 10 s.
     using OnWarning = std::function<void(const std::string&)>;
 
     explicit Credentials(std::vector<CredentialLine> lines, OnWarning on_warning = {});
@@ -56,12 +53,11 @@ class Credentials final : public Authenticator {
 
   private:
     [[nodiscard]] bool has(const CredentialLine& line) const;
-    void explain_if_cut(
-        const CredentialLine& entry, std::string_view known, std::span<const std::byte> shown);
+    [[nodiscard]] Decision reject(std::span<const std::byte> shown, Instant now);
 
     std::vector<CredentialLine> entries_;
     OnWarning on_warning_;
-    std::unordered_set<std::size_t> explained_;                    // numbers of lines
+    Instant warn_at_;
     std::unordered_map<std::int64_t, CredentialLine> challenged_;  // by session
 };
 

@@ -26,7 +26,7 @@ class AsTyped(LoneMemberTest):
         self.assertEqual(put(line), 0)
         self.assertEqual(member.stderr, '')
         self.assertEqual(put(b'desk k7\n'), 1)
-        await_that(lambda: 'only up to its #' in member.stderr, 'the reason', process=member)
+        await_that(lambda: "refused a wrong secret of 'desk'" in member.stderr, 'the reason', process=member)
 
     def test_doubtful_values_start_with_a_warning_each(self):
         member = self.member(id=None, key_file=self.write('key', b'0' * 64),

@@ -119,36 +119,34 @@ TEST_CASE("archive credentials: clients connect with theirs, and are told when t
     CHECK(at.run_until([&] { return (*credentials)->challenged_count() == 0; }));
 }
 
-TEST_CASE(
-    "archive credentials: a # within a secret is part of it, and a client that cuts it there is explained") {
-    std::vector<std::string> warnings;
-    auto credentials = Credentials::parse("# clients\rdesk k7#Vq2 # the desk\r\nrisk one tw#o\n",
-        [&warnings](const std::string& warning) { warnings.push_back(warning); });
+TEST_CASE("archive credentials: a # within a secret is part of it") {
+    auto credentials = Credentials::parse("# clients\rdesk k7#Vq2 # the desk\r\n");
     REQUIRE(credentials);
-    const auto kind = [&](const std::string& shown) {
-        return (*credentials)->on_connect(7, bytes(shown), Instant{}).kind;
-    };
-    CHECK(kind("desk:k7#Vq2") == Kind::kAccept);
-    CHECK(kind("desk:k8") == Kind::kReject);
-    CHECK(warnings.empty());
-    CHECK(kind("desk:k7") == Kind::kReject);
-    CHECK(kind("desk:k7") == Kind::kReject);
-    REQUIRE(kind("risk:one") == Kind::kChallenge);
-    CHECK((*credentials)->on_challenge_response(7, bytes("risk:tw"), Instant{}).kind == Kind::kReject);
-    REQUIRE(warnings.size() == 2);
-    CHECK(
-        warnings[0].starts_with("line 2: refused a client of 'desk' that sent the secret only up to its #"));
-    CHECK(warnings[0].find("k7") == std::string::npos);
-    CHECK(warnings[1].starts_with("line 3: refused a client of 'risk'"));
+    CHECK((*credentials)->on_connect(7, bytes("desk:k7#Vq2"), Instant{}).kind == Kind::kAccept);
+    CHECK((*credentials)->on_connect(7, bytes("desk:k7"), Instant{}).kind == Kind::kReject);
     CHECK(error_of("desk\u00A0k7").find("no-break space") != std::string::npos);
     CHECK(error_of("desk #k7").find("cannot begin with") != std::string::npos);
 }
 
-TEST_CASE("archive credentials: an older client that sends its file's byte-order mark logs in") {
-    auto credentials = Credentials::parse(kList);
-    REQUIRE(credentials);
-    const std::string mark = "\xEF\xBB\xBF";
-    CHECK((*credentials)->on_connect(7, bytes(mark + "bob:builds"), Instant{}).kind == Kind::kAccept);
+TEST_CASE("archive credentials: a wrong login gets one warning in 10 s, which shows no secret") {
+    std::vector<std::string> warnings;
+    Credentials credentials(*parse_credential_lines("desk k7Vq2\nrisk one two\n"),
+        [&warnings](const std::string& warning) { warnings.push_back(warning); });
+    const auto kind = [&](const std::string& shown, int second) {
+        return credentials.on_connect(7, bytes(shown), Instant{} + seconds(second)).kind;
+    };
+    CHECK(kind("", 0) == Kind::kReject);
+    CHECK(kind("desk:k7Vq", 0) == Kind::kReject);
+    CHECK(kind("desk:k7", 9) == Kind::kReject);
+    CHECK(kind("k7Vq2", 10) == Kind::kReject);
+    REQUIRE(kind("risk:one", 20) == Kind::kChallenge);
+    CHECK(credentials.on_challenge_response(7, bytes("risk:tw"), Instant{} + seconds(20)).kind ==
+          Kind::kReject);
+    REQUIRE(warnings.size() == 3);
+    CHECK(warnings[0].starts_with("refused a wrong secret of 'desk':"));
+    CHECK(warnings[1].starts_with("refused a login with an unknown name:"));
+    CHECK(warnings[2].starts_with("refused a wrong secret of 'risk':"));
+    CHECK_FALSE((warnings[0] + warnings[1]).contains("k7"));
 }
 
 TEST_CASE("archive credentials: a challenge outlasts a new list only if its line does") {
