@@ -105,11 +105,7 @@ class Decoder {
 };
 
 Result<drivers::Descriptor> open_input(const std::string& path) {
-    drivers::Descriptor input(path == "-" ? ::dup(STDIN_FILENO) : ::open(path.c_str(), O_RDONLY | O_CLOEXEC));
-    if (!input.is_open()) {
-        return drivers::cannot_read(path);
-    }
-    return input;
+    return path == "-" ? drivers::Descriptor(::dup(STDIN_FILENO)) : drivers::open_input(path);
 }
 
 /// Messages back to back: where one is bad, nobody knows where the next begins. The input may have any

@@ -33,6 +33,7 @@ int open_lock_file(const std::string& directory, const std::string& path) {
 }  // namespace
 
 Result<DirectoryLock> DirectoryLock::take(const std::string& directory, const std::string& file_name) {
+    FULMAR_TRY_VOID(close_to_others(directory));
     const std::string path = directory + "/" + file_name;
     const int fd = open_lock_file(directory, path);
     if (fd < 0) {
@@ -55,7 +56,6 @@ Result<DirectoryLock> DirectoryLock::take(const std::string& directory, const st
                                      (length > 0 ? " (process " + std::string(owner.data()) + ")" : "") +
                                      ": stop it first; two processes cannot share a directory");
     }
-    close_to_others(directory);
     const std::string pid = std::to_string(::getpid());
     if (::ftruncate(fd, 0) != 0 || ::pwrite(fd, pid.data(), pid.size(), 0) < 0) {
         // The lock holds all the same; only the message of who comes next is poorer.

@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "drivers/files/descriptor.h"
+#include "fulmar/result.h"
 
 namespace fulmar::drivers {
 
@@ -31,12 +32,23 @@ inline constexpr mode_t kOwnFolderMode = 0770;
 }
 
 /// Closes a folder of this user, and so the open files of earlier releases in it. A sticky one, such as /tmp,
-/// is meant for everybody.
-inline void close_to_others(const std::filesystem::path& folder) {
-    if (struct stat facts{}; ::stat(folder.c_str(), &facts) == 0 && facts.st_uid == ::geteuid() &&
-                             (facts.st_mode & S_ISVTX) == 0 && (facts.st_mode & S_IRWXO) != 0) {
+/// is meant for everybody. Root's open folders are accepted, since Kubernetes hands out volumes like that.
+/// errors: kGeneric, another user has made the folder for everybody, and could replace its files.
+[[nodiscard]] inline Status close_to_others(const std::filesystem::path& folder) {
+    struct stat facts {};
+    if (::stat(folder.c_str(), &facts) != 0) {
+        return Done{};  // Whoever opens it learns the reason.
+    }
+    if (facts.st_uid == ::geteuid() && (facts.st_mode & S_ISVTX) == 0 && (facts.st_mode & S_IRWXO) != 0) {
         (void)::chmod(folder.c_str(), facts.st_mode & ~mode_t{S_IFMT | S_IRWXO});
     }
+    if (facts.st_uid != ::geteuid() && facts.st_uid != 0 && (facts.st_mode & S_IWOTH) != 0) {
+        return fail(ErrorCode::kGeneric,
+            folder.string() +
+                " belongs to another user, and everybody can replace its files: name a directory of "
+                R"(this user; see "Files are closed to other users" in CHANGELOG.md)");
+    }
+    return Done{};
 }
 
 /// Makes the file if it is missing, since a stream would make it for everybody. The stream reports a failure.

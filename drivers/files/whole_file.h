@@ -8,6 +8,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <fcntl.h>
+#include <poll.h>
 #include <string>
 #include <system_error>
 #include <unistd.h>
@@ -46,12 +47,32 @@ struct WholeFileOptions {
     return bytes;
 }
 
-[[nodiscard]] inline Result<std::string> read_whole_file(
-    const std::string& path, const WholeFileOptions& options = {}) {
-    const Descriptor file(::open(path.c_str(), O_RDONLY | O_CLOEXEC));
+/// Opens a file or a pipe for reading. A plain open would wait for ever for a pipe that nobody writes to.
+[[nodiscard]] inline Result<Descriptor> open_input(const std::string& path) {
+    constexpr int kWriterWait_ms = 500;
+    Descriptor file(::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK));
     if (!file.is_open()) {
         return cannot_read(path);
     }
+    // tee() takes nothing from the pipe. It returns 0 without a writer, and fails while a writer is only
+    // slow.
+    if (pollfd wanted{file.get(), POLLIN, 0}; ::poll(&wanted, 1, kWriterWait_ms) == 0) {
+        if (std::array<int, 2> ends{}; ::pipe2(ends.data(), O_CLOEXEC) == 0) {
+            const Descriptor out(ends[0]);
+            const Descriptor in(ends[1]);
+            if (::tee(file.get(), in.get(), 1, SPLICE_F_NONBLOCK) == 0) {
+                return fail(ErrorCode::kGeneric,
+                    path + " is a pipe without a writer: start its writer first, or name a file");
+            }
+        }
+    }
+    (void)::fcntl(file.get(), F_SETFL, 0);
+    return file;
+}
+
+[[nodiscard]] inline Result<std::string> read_whole_file(
+    const std::string& path, const WholeFileOptions& options = {}) {
+    FULMAR_TRY(file, open_input(path));
     return read_to_end(file.get(), path, options);
 }
 

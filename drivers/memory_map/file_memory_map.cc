@@ -41,7 +41,8 @@ constexpr std::size_t kPageBytes = 4096;  // the smallest
 Unexpected<Error> fail_errno(const char* what, const std::string& path, int error) {
     const auto code = error == ENOSPC || error == EDQUOT ? ErrorCode::kStorageSpace : ErrorCode::kGeneric;
     return fail(code, std::string(what) + " " + path + ": " + std::generic_category().message(error) +
-                          (error == EMFILE ? "; raise `ulimit -n`" : ""));
+                          (error == EMFILE ? "; raise `ulimit -n`" : "") +
+                          (error == ENOMEM ? "; raise `ulimit -v` or vm.max_map_count" : ""));
 }
 
 /// Takes space now; what is there stays. posix_fallocate would fall back to writing, which hugetlbfs cannot
@@ -146,7 +147,9 @@ Result<std::unique_ptr<FileMapping>> map(
     if (address == MAP_FAILED) {
         const int error = errno;
         // hugetlbfs answers ENOMEM when the pool has too few pages, which is a lack of space to our caller.
-        return fail_errno("cannot map", path, error == ENOMEM ? ENOSPC : error);
+        struct statfs facts {};
+        const bool lacks_pages = error == ENOMEM && ::fstatfs(fd, &facts) == 0 && describe(facts).hugetlb;
+        return fail_errno("cannot map", path, lacks_pages ? ENOSPC : error);
     }
     return std::make_unique<FileMapping>(address, length);
 }
@@ -293,8 +296,7 @@ Status FileMemoryMap::make_directory(const std::string& path) {
     if (const std::error_code error = make_folders(path)) {
         return fail_errno("cannot create directory", path, error.value());
     }
-    close_to_others(path);
-    return Done{};
+    return close_to_others(path);
 }
 
 Status FileMemoryMap::remove_directory(const std::string& path) {

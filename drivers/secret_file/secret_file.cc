@@ -40,7 +40,7 @@ bool is_handed_over(const Descriptor& file, const struct stat& facts) {
 Status check_readers(const Descriptor& file, const std::string& path, Readers readers) {
     struct stat facts {};
     // Of the file that is open: whatever takes its name meanwhile is another.
-    if (!file.is_open() || ::fstat(file.get(), &facts) != 0) {
+    if (::fstat(file.get(), &facts) != 0) {
         return cannot_read(path);
     }
     if (S_ISDIR(facts.st_mode)) {
@@ -111,7 +111,7 @@ Result<std::string> read_secret_file(const std::string& path, Readers readers) {
         return refuse_empty_path("the path of a file with a login, a key or a token is empty");
     }
     FULMAR_TRY(expanded, expand_home(path));
-    const Descriptor file(::open(expanded.c_str(), O_RDONLY | O_CLOEXEC));
+    FULMAR_TRY(file, open_input(expanded));
     FULMAR_TRY_VOID(check_readers(file, expanded, readers));
     FULMAR_TRY(bytes, read_to_end(file.get(), expanded, {.limit = config::kFileLengthMax}));
     FULMAR_TRY_VOID(config::check_file_length(expanded, bytes.size()));

@@ -75,7 +75,7 @@ Result<std::unique_ptr<SnapshotFolder>> SnapshotFolder::lock(std::string_view gi
         return fail(
             ErrorCode::kGeneric, "cannot create the folder for snapshots " + path + ": " + error.message());
     }
-    close_to_others(path);
+    FULMAR_TRY_VOID(close_to_others(path));
     const int fd = ::access(path.c_str(), R_OK | W_OK | X_OK) == 0
                        ? ::open(path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC)
                        : -1;

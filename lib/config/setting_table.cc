@@ -8,10 +8,12 @@
 namespace fulmar::config {
 namespace {
 
-std::string folded_property(std::string_view name) {
-    std::string folded = to_lower(name);
-    std::replace(folded.begin(), folded.end(), '.', '_');
-    return folded;
+/// Ignores the case, and takes `.` and `_` for one letter.
+bool is_same_property(std::string_view one, std::string_view other) {
+    const auto fold = [](char each) {
+        return each == '.' ? '_' : each >= 'A' && each <= 'Z' ? each + ('a' - 'A') : each;
+    };
+    return !one.empty() && std::ranges::equal(one, other, {}, fold, fold);
 }
 
 std::string joined(const std::vector<std::string>& items) {
@@ -61,11 +63,9 @@ const SettingRow* SettingTable::find(std::string_view name) const {
 }
 
 const SettingRow* SettingTable::find_property(std::string_view property) const {
-    const std::string wanted = folded_property(property);
-    const auto found = std::find_if(rows_.begin(), rows_.end(), [&wanted](const SettingRow& row) {
-        const SettingNames& names = row.names;
-        return (!names.property.empty() && folded_property(names.property) == wanted) ||
-               (!names.c_property.empty() && folded_property(names.c_property) == wanted);
+    const auto found = std::ranges::find_if(rows_, [property](const SettingRow& row) {
+        return is_same_property(row.names.property, property) ||
+               is_same_property(row.names.c_property, property);
     });
     return found == rows_.end() ? nullptr : &*found;
 }

@@ -64,6 +64,17 @@ class OtherUsers(SystemTest):
             self.assertEqual(stat.S_IMODE(directory.stat().st_mode), after)
 
     @unittest.skipUnless(IS_ROOT, 'it needs another user')
+    def test_a_directory_that_another_user_has_opened_to_everybody_is_refused(self):
+        directory = pathlib.Path(self.scratch, 'prepared')
+        directory.mkdir()
+        os.chown(directory, 65534, 65534)
+        for places in (directory, self.top / 'data'), (self.top / 'memory', directory):
+            refused = run([ARCHIVE, '--dir', places[0], '--archive-dir', places[1]])
+            self.assertNotEqual(refused.returncode, 0)
+            self.assertIn('everybody can replace its files', refused.stderr)
+        self.assertEqual(list(directory.iterdir()), [])
+
+    @unittest.skipUnless(IS_ROOT, 'it needs another user')
     def test_another_user_is_told_to_join_the_group(self):
         os.chmod(self.scratch, 0o755)
         tool = shutil.copy(FULMAR, self.scratch)

@@ -94,6 +94,14 @@ class Limits(LoneMemberTest):
     def test_the_rows_and_the_probes_are_the_same(self):
         self.assertEqual(set(table()), set(PROBES))
 
+    def test_a_pipe_needs_a_writer_who_may_be_slow(self):
+        pipe = f'{self.scratch}/pipe'
+        os.mkfifo(pipe, 0o600)
+        for command in ([FULMARD, '--config', pipe], self.member_command(key_file=pipe), [FULMAR, 'status', '--cluster', pipe]):
+            self.refused(*command, says='a pipe without a writer')
+        slow = run(['bash', '-c', f'{FULMARD} --config <(sleep 1; echo "mtu = 1024") --print-config'])
+        self.assertRegex(slow.stdout, 'mtu = "?1(024|k)')
+
     @probe('a `--config` file')
     def test_config(self):
         for daemon in FULMARD, ARCHIVE, NODE:
@@ -102,6 +110,10 @@ class Limits(LoneMemberTest):
     @probe('a properties file')
     def test_properties(self):
         self.refused(FULMARD, ENDLESS, '--print-config')
+        many = self.file('many.properties', ''.join(f'aeron.k{number}=1\n' for number in range(60_000)))
+        before = processor_time()
+        self.assertEqual(run([FULMARD, many, '--print-config']).returncode, 0)
+        self.assertLess(processor_time() - before, SLOW)
 
     @probe('a cluster file')
     def test_cluster_file(self):
