@@ -12,6 +12,7 @@
 #include "apps/fulmar/cluster/member_options.h"
 #include "apps/fulmar/cluster/tool_client.h"
 #include "apps/fulmar/cluster_verbs.h"
+#include "apps/fulmar/stream_options.h"
 #include "base/printable.h"
 #include "fulmar/cluster_client.h"
 #include "fulmar/cluster_kv.h"
@@ -32,7 +33,15 @@ Result<std::optional<std::string>> ask(const KvOptions& options, kv::Operation o
     FULMAR_TRY(client, ToolClient::open(options.common, "cluster"));
     FULMAR_TRY(session, options.login.session_options(*client, "fulmar-cluster"));
     session.ingress_channel = ClusterClientOptions().ingress_channel;  // This is no operator.
-    FULMAR_TRY(cluster, ClusterClient::connect(*client, std::move(session)));
+    FULMAR_TRY(connecting, ClusterClient::async_connect(*client, std::move(session)));
+    std::unique_ptr<ClusterClient> cluster;
+    for (Waiter waiter(*client); cluster == nullptr;) {
+        FULMAR_TRY(connected, connecting->poll());
+        cluster = std::move(connected);
+        if (cluster == nullptr && !await_news(waiter)) {
+            return fail(ErrorCode::kGeneric, "interrupted");
+        }
+    }
     std::vector<std::byte> buffer;
     const auto request =
         kv::encode({.operation = operation, .key = options.key, .value = options.value}, buffer);

@@ -24,11 +24,11 @@ namespace fulmar::cli {
 namespace {
 
 /// A member that was started a moment ago has this long to make its directory.
-constexpr double kMemberStart_s = 10;
+constexpr Duration kMemberStart = seconds(10);
 /// A driver that runs renews its heartbeat at least once a second.  units: ms
 constexpr std::int64_t kHeartbeatOverdue = 2'000;
 
-CallResult<Done> await_member_driver(const std::string& dir) {
+CallResult<Done> await_member_driver(const std::string& dir, Duration timeout) {
     if (const auto others = other_member_directories(dir); !others.empty()) {
         return fail(ErrorCode::kGeneric,
             fmt::format("no member runs in {}: name one of this machine, with --dir {}", dir,
@@ -49,7 +49,7 @@ CallResult<Done> await_member_driver(const std::string& dir) {
         return age_ms >= 0 && (age_ms <= watch::kDriverSilenceMax || age_ms < before) &&
                !has_driver_ended(dir);
     };
-    if (!wait_for(beats, kMemberStart_s)) {
+    if (!wait_for(beats, static_cast<double>(std::min(timeout, kMemberStart).ns) / 1e9)) {
         return Unexpected{operator_client::no_member_in(dir)};
     }
     return Done{};
@@ -152,7 +152,7 @@ bool has_paused_member(const std::string& dir, const MemberLogin& login) {
 
 CallResult<std::unique_ptr<OperatorLine>> OperatorLine::open(
     const Common& common, std::string_view verb, Duration timeout) {
-    FULMAR_TRY_VOID(await_member_driver(common.dir));
+    FULMAR_TRY_VOID(await_member_driver(common.dir, timeout));
     auto line = connect_to_member(common, verb, timeout);
     if (!line && is_driver_paused(common.dir)) {
         return Unexpected{operator_client::no_member_in(common.dir)};
