@@ -6,6 +6,7 @@
 
 #include "agent/channel_links.h"
 #include "agent/conductor.h"
+#include "config/aliases.h"
 #include "config/channel_uri.h"
 #include "config/type_of_service.h"
 
@@ -200,8 +201,7 @@ void Conductor::on_add(PendingAdd add) {
         add.params = std::move(params).value();
         add.traits = config::traits_of(add.params, add.stream_id);
         // Counters and errors show the channel, and a feed's `gtag` is a secret.
-        constexpr std::int32_t kFeedStream = 110;
-        if (add.params.group_tag && add.stream_id == kFeedStream) {
+        if (add.params.group_tag && add.stream_id == config::kFeedStreamId) {
             config::ChannelUri shown = config::ChannelUri::parse(add.channel).value();
             shown.erase("gtag");
             add.channel = shown.text();

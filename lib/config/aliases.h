@@ -19,6 +19,8 @@ inline constexpr std::string_view kServiceAlias = "fulmar-service";
 /// The subscription merges the feeds of several members. One that is silent for a second does not count as
 /// an active transport (lib/decisions/0149).
 inline constexpr std::string_view kFeedAlias = "fulmar-feed";
+/// The stream of a sequencer's feed and of its replays.
+inline constexpr std::int32_t kFeedStreamId = 110;
 /// A service's dynamic publication of this session is a feed's stand-in. It keeps the address open and has no
 /// readers (lib/decisions/0161).
 inline constexpr std::int32_t kStandInSessionId = 7108;

@@ -137,11 +137,11 @@ constexpr auto kTable = std::to_array<KindRow>({
         "zone {subject} is behind the committed log[[ by {count} and {time}| by {time}]], and a takeover "
         "would lose what it lacks",
         "check the line to it, and its members' disks"},
-
-    // One member
     {Kind::kFeedOpen, "feed_open", kWarning, kCluster, "fulmar_troubles", "FulmarTroubleLasts",
         "[[{?sealed}any driver but a tenant|anybody who reaches the members]] can read the live feed without a login, because the level is below 7",
         "link the feed's readers with this release, and then run <cluster upgrade>"},
+
+    // One member
     {Kind::kNoLeader, "no_leader", kCritical, kMember, "fulmar_cluster_leader", "FulmarClusterWithoutLeader",
         "{it} knows no leader[[; its directory is empty, but member {caller} knows it from an existing "
         "cluster, so it founds none|{?waits}; its directory is empty, and it founds no cluster by itself|"

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <functional>
 
+#include "config/aliases.h"
 #include "layout/stream_counters.h"
 #include "metrics/counter_fields.h"
 #include "metrics/trail.h"
@@ -66,10 +67,9 @@ std::vector<ApplicationRow> ApplicationWatch::rows(const Look& look) {
 
 void mark_stopped_readers(
     std::vector<ApplicationRow>& rows, const std::vector<StreamRow>& streams, const Look& look) {
-    constexpr std::int32_t kFeedStream = 110;
     const auto& counters = look.counters();
     for (const StreamRow& stream : streams) {
-        if (stream.stream != kFeedStream || stream.severity != Severity::kCritical ||
+        if (stream.stream != config::kFeedStreamId || stream.severity != Severity::kCritical ||
             stream.delay < kBehindAfter) {
             continue;
         }
