@@ -85,10 +85,11 @@ bool lies_in(const std::string& path, const std::string& folder) {
     return path.starts_with(folder) && (path.size() == folder.size() || path[folder.size()] == '/');
 }
 
-/// The files that people edit, or that the tools parse. Builds and hosts' folders may have any size.
+/// The files that people edit, or that the tools parse. Programs may have any size.
 bool is_text(const std::string& path) {
     return lies_in(path, "secrets") || lies_in(path, kAuthorityFolder) || path == kRenderedFile ||
-           path == kGenerationsFile || path.ends_with(".login") || path.contains(".secure/");
+           path == kGenerationsFile || path.ends_with(".login") ||
+           (path.contains("/etc/") && !path.ends_with(".toml")) || path.contains(".secure/");
 }
 
 Result<std::string> read_text_file(const fs::path& path) {

@@ -3,6 +3,7 @@
 #include <fmt/ranges.h>
 
 #include "apps/fulmar/site/site.h"
+#include "config/credential_lines.h"
 #include "drivers/cluster_file/cluster_file.h"
 
 namespace fulmar::site {
@@ -30,7 +31,8 @@ Status Site::draw_members_key() {
 Words Site::login_lines(const std::string& login, bool are_its_own) const {
     Words lines;
     for (const std::string& line : lines_of(folder_->text_of(kLoginsFile))) {
-        if (line.starts_with(login + " ") == are_its_own) {
+        const auto parsed = config::parse_credential_lines(line);
+        if ((parsed && !parsed->empty() && parsed->front().principal == login) == are_its_own) {
             lines.push_back(line + "\n");
         }
     }

@@ -177,6 +177,16 @@ class SiteFolder(SystemTest):
     def test_utf_16_does_not_hide_a_login_from_its_change(self):
         self.change_first_login('utf-16')
 
+    def test_a_removed_login_is_gone_however_its_line_was_saved(self):
+        self.make('--plain')
+        for name, path, saved in (('tab', 'secrets/logins', '{}\t'), ('indent', 'secrets/logins', ' {} '),
+                                  ('marked', 'host0/etc/prod/logins', '\ufeff{} ')):
+            self.change('gateway', name)
+            *others, own = (self.site / path).read_text().splitlines(keepends=True)
+            (self.site / path).write_text(saved.format(name) + own.removeprefix(f'{name} ') + ''.join(others))
+            self.change('remove', name)
+            self.assertNotIn(own.split()[1], (self.site / 'host0/etc/prod/logins').read_text())
+
     def change_first_login(self, encoding):
         self.make('--plain')
         logins = self.site / 'secrets/logins'
