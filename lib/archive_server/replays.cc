@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "archive/auth.h"
 #include "archive/listed_damage.h"
 #include "archive_server/channels.h"
 #include "base/printable.h"
@@ -58,6 +59,7 @@ void Replays::start(Asker asker, const Request& request) {
     replay->rights = request.rights;
     if (const ControlSession* session = context_.sessions.find(asker.control_session_id)) {
         replay->client = session->description();
+        replay->principal = session->principal();
         replay->init.gate = is_of_topic ? session->gate : nullptr;
     }
     if (!set_range(asker, request, recording, replay->init)) {
@@ -250,7 +252,15 @@ int Replays::poll() {
         on_event(event);
         ++work;
     }
+    const Authenticator* logins = context_.options.authenticator;
+    const bool checks_logins = logins != nullptr && context_.now >= check_logins_at_;
+    if (checks_logins) {
+        check_logins_at_ = context_.now + context_.options.session_liveness_interval;
+    }
     for (auto& replay : replays_) {
+        if (checks_logins && !logins->knows(replay->principal)) {
+            stop(*replay);
+        }
         if (replay->session == nullptr && !replay->is_over) {
             begin(*replay);
         }

@@ -76,6 +76,7 @@ class Replays {
         bool is_stopping = false;
         bool is_over = false;
         std::string client;  ///< A replay may outlive its control session.
+        std::vector<std::byte> principal;
 
         [[nodiscard]] std::int64_t position() const {
             return session != nullptr ? session->position() : init.position;
@@ -110,6 +111,7 @@ class Replays {
     std::vector<Token> tokens_;
     base::Prng draws_;
     std::int64_t next_id_ = 1;
+    Instant check_logins_at_;
 };
 
 }  // namespace fulmar::archive

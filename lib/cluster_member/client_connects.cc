@@ -233,8 +233,8 @@ void ClientConnects::obey(Pending& pending, archive::Authenticator::Decision dec
     } else {
         answer(pending, {log_.term(), options_.id, true}, EventCode::kAuthenticationRejected,
             pending.credentials.empty()
-                ? "the credentials were not accepted, as there were none: give a login, as by --credentials-file"
-                : "the credentials were not accepted: the login needs a line of the members' `credentials-file`");
+                ? "the credentials were not accepted, as there were none: give --credentials-file"
+                : "the credentials were not accepted: compare the members' `credentials-file`");
     }
 }
 

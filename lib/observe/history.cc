@@ -4,6 +4,7 @@
 #include <array>
 #include <atomic>
 #include <cstring>
+#include <string_view>
 
 #include "base/bytes.h"
 #include "layout/history.h"
@@ -37,9 +38,18 @@ void History::add(std::int32_t type, std::int64_t epoch_ns, std::span<const std:
     base::store_relaxed(slot, field::kType, type);
     base::store_relaxed(slot, field::kLength, static_cast<std::int32_t>(message.size()));
     message = message.first(std::min(message.size(), layout::kHistorySlotBytes - field::kMessage));
+    std::array<char, layout::kHistorySlotBytes> copy{};
+    std::ranges::copy(std::as_bytes(message), std::as_writable_bytes(std::span(copy)).begin());
+    // A channel's `gtag` may be a feed's pass, and those who only watch can read this file.
+    const std::string_view text(copy.data(), message.size());
+    for (std::size_t at = text.find("gtag="); at < text.size(); at = text.find("gtag=", at)) {
+        for (at += 5; copy[at] >= '0' && copy[at] <= '9'; ++at) {
+            copy[at] = '*';
+        }
+    }
     for (std::size_t at = 0; at < message.size(); at += sizeof(std::uint64_t)) {
         std::uint64_t word = 0;
-        std::memcpy(&word, message.data() + at, std::min(sizeof word, message.size() - at));
+        std::memcpy(&word, copy.data() + at, sizeof word);
         base::store_relaxed(slot, field::kMessage + at, word);
     }
     if (newest_ == 0) {
