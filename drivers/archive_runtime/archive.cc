@@ -295,6 +295,7 @@ Status RunningArchive::open_directory() {
     }
     FULMAR_TRY(lock, DirectoryLock::take(directory));
     watch_.emplace(lock_.emplace(std::move(lock)));
+    FULMAR_TRY_VOID(close_to_others(mark_directory()));
     // Other archives than ours do not know the lock: their mark file tells of them, and before anything is
     // deleted.
     std::set<std::string> marked{directory, mark_directory()};

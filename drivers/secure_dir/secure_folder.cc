@@ -50,6 +50,13 @@ Result<secure::Roles> roles_in(const std::string& dir, const std::string& text) 
 
 Result<PemFiles> read_pem_files(const std::string& dir) {
     keep_keys_out_of_core_files();
+    using std::filesystem::perms;
+    std::error_code error;
+    const perms mode = std::filesystem::status(dir, error).permissions();
+    if (!error && (mode & (perms::others_write | perms::sticky_bit)) == perms::others_write) {
+        return fail(ErrorCode::kGeneric,
+            dir + ": everybody can replace its files, and so choose who is trusted; chmod o-w " + dir);
+    }
     FULMAR_TRY(key, read_folder_file(dir, "key.pem", Readers::kOwnerAndGroup));
     FULMAR_TRY(certificate, read_folder_file(dir, "certificate.pem", Readers::kEverybody));
     FULMAR_TRY(authority, read_folder_file(dir, "authority.pem", Readers::kEverybody));

@@ -68,8 +68,9 @@ class OtherUsers(SystemTest):
         directory = pathlib.Path(self.scratch, 'prepared')
         directory.mkdir()
         os.chown(directory, 65534, 65534)
-        for places in (directory, self.top / 'data'), (self.top / 'memory', directory):
-            refused = run([ARCHIVE, '--dir', places[0], '--archive-dir', places[1]])
+        for option in '--dir', '--archive-dir', '--mark-file-dir', '--secure-dir':
+            places = {'--dir': self.top / 'memory', '--archive-dir': self.top / 'data', option: directory}
+            refused = run([ARCHIVE, *[word for pair in places.items() for word in pair]])
             self.assertNotEqual(refused.returncode, 0)
             self.assertIn('everybody can replace its files', refused.stderr)
         self.assertEqual(list(directory.iterdir()), [])
