@@ -69,11 +69,8 @@ void add_options(drivers::Flags& app, const config::SettingTable& table, Command
 
 Result<std::string> read_file(const std::string& written) {
     FULMAR_TRY(path, drivers::expand_home(written));
-    auto text = drivers::read_whole_file(path, {.limit = config::kFileLengthMax});
-    if (!text) {
-        return fail(ErrorCode::kGeneric, "cannot read " + path + ": check the path and its permissions");
-    }
-    FULMAR_TRY_VOID(config::check_file_length(path, text->size()));
+    FULMAR_TRY(text, drivers::read_whole_file(path, {.limit = config::kFileLengthMax}));
+    FULMAR_TRY_VOID(config::check_file_length(path, text.size()));
     return text;
 }
 

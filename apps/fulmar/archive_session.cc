@@ -75,7 +75,9 @@ Result<ArchiveClientOptions> client_options(const ArchiveServer& server, std::st
 Result<ArchiveSession> ArchiveSession::open(const ArchiveServer& server, std::string_view verb) {
     ArchiveSession session;
     FULMAR_TRY(options, client_options(server, verb));
-    FULMAR_TRY(client, connect(server.common, verb));
+    Common common = server.common;
+    common.driver_timeout_s = std::min(common.driver_timeout_s, server.timeout_s);
+    FULMAR_TRY(client, connect(common, verb));
     session.client_ = std::move(client);
     session.heard_ = std::make_unique<Heard>();
     session.own_channel_ = channel_for_archive(*session.client_, server.control_channel);

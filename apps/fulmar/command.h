@@ -19,6 +19,7 @@ inline constexpr int kExitUsage = 2;
 struct Common {
     std::string dir;  ///< the driver's directory
     bool json = false;
+    double driver_timeout_s = 10;  ///< how long to wait for a driver that is still starting
 };
 
 /// A verb registers its options and says what runs once the command line is parsed.

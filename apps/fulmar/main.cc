@@ -124,9 +124,10 @@ int run_and_check_output(const std::string& name, const Run& run) {
     int status = kExitPass;
     try {
         status = run();
-    } catch (const std::system_error&) {
+    } catch (const std::system_error& error) {
         if (std::ferror(stdout) == 0) {
-            throw;
+            return report(name, {ErrorCode::kGeneric,
+                                    std::string(error.what()) + ": check the limits on memory and threads"});
         }
     }
     if (status == kExitPass && (std::fflush(stdout) != 0 || std::ferror(stdout) != 0)) {

@@ -44,7 +44,6 @@ void add_destination_option(CLI::App& verb, StreamOptions& options, const char* 
 namespace {
 
 /// As long as a client of the library waits.
-constexpr double kDriverTimeout_s = 10;
 
 /// Why there is none to attach to. errors: kResourceTemporarilyUnavailable where one may yet start.
 Status check_driver(const std::string& dir) {
@@ -67,14 +66,14 @@ Status await_driver(const Common& common, std::string_view verb) {
     }
     if (::isatty(STDERR_FILENO) != 0) {
         fmt::print(stderr, "fulmar {}: {}; waiting for it up to {} s\n", verb, found.error().message,
-            kDriverTimeout_s);
+            common.driver_timeout_s);
     }
     (void)wait_for(
         [&] {
             found = check_driver(common.dir);
             return !may_start();
         },
-        kDriverTimeout_s);
+        common.driver_timeout_s);
     return found;
 }
 

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <fmt/format.h>
+#include <unistd.h>
 
 #include "client/driver_advice.h"
 #include "cluster/error_file.h"
@@ -24,10 +25,14 @@ std::string how_to_start_driver(const std::string& dir) {
 
 Result<DriverView> DriverView::open(const std::string& dir) {
     auto mapping = open_file(dir, layout::kCncFileName);
-    if (!mapping && drivers::FileMemoryMap().exists(fmt::format("{}/{}", dir, layout::kCncFileName))) {
+    const std::string path = fmt::format("{}/{}", dir, layout::kCncFileName);
+    if (!mapping && drivers::FileMemoryMap().exists(path)) {
         return fail(ErrorCode::kResourceTemporarilyUnavailable,
-            fmt::format("the driver in {} is closed to this user ({}); join the group that owns its files",
-                dir, mapping.error().message));
+            ::access(path.c_str(), R_OK) == 0
+                ? mapping.error().message
+                : fmt::format(
+                      "the driver in {} is closed to this user ({}); join the group that owns its files", dir,
+                      mapping.error().message));
     }
     if (!mapping) {
         return fail(ErrorCode::kResourceTemporarilyUnavailable,

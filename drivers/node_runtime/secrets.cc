@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cerrno>
+#include <ranges>
 #include <set>
 #include <sys/random.h>
 #include <system_error>
@@ -14,8 +15,10 @@ namespace {
 
 /// A name that no line accepts would be a typing error that shows only when its client is refused.
 Status check_roles(const NodeOptions& options, const Logins& lines) {
-    const auto check = [&lines](const std::string& role, const std::string& name) -> Status {
-        if (std::ranges::count(lines, name, &config::CredentialLine::principal) == 0) {
+    const std::set<std::string_view> known(
+        std::from_range, lines | std::views::transform(&config::CredentialLine::principal));
+    const auto check = [&known](const std::string& role, const std::string& name) -> Status {
+        if (!known.contains(name)) {
             return fail(ErrorCode::kGeneric, "no line accepts the " + role + " '" + name + "'");
         }
         return Done{};
