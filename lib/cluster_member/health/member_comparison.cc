@@ -120,8 +120,12 @@ void MemberComparison::on(raft::MemberId from, const sbe::Decoder<ListedMember>&
 }
 
 void MemberComparison::on(raft::MemberId from, const sbe::Decoder<RunningServices>& running) {
-    note_services(from, running.data<"names">());
-    judge();
+    const std::string_view names = running.data<"names">();
+    // Each member repeats them every second.
+    if (const auto known = services_.find(from); known == services_.end() || known->second != names) {
+        note_services(from, names);
+        judge();
+    }
 }
 
 void MemberComparison::note_services(raft::MemberId member, std::string_view names) {
