@@ -278,8 +278,10 @@ class Gateways(MemberTest):
     def test_it_takes_no_more_while_nobody_receives(self):
         gateway = self.open(receives=True)
         gateway._session._backlog = 2
+        gateway._session.check_taking = lambda: None  # The flood may arrive before the call.
         self.teller.call(b'publish 50000')
         self.assertRaisesRegex(fulmar.TimedOutError, 'keeps no more', gateway.call, b'echo late', None)
+        del gateway._session.check_taking
         await_that(lambda: gateway._session.is_paused, 'it stops polling')
         self.assertLess(len(gateway._session.received), 50000)
         self.assertRaisesRegex(fulmar.RefusedError, 'call receive', gateway.call, b'echo')
