@@ -10,10 +10,7 @@ from harness import SystemTest, main, run
 HERE = os.path.dirname(os.path.abspath(__file__))
 USER = os.path.join(HERE, 'user')
 BUILD = os.environ['FULMAR_BUILD']
-# What the releases installed.
-RELEASES = [os.path.join(HERE, f'../golden/{name}/installed_headers.txt')
-            for name in ('release', 'release-579fdcf', 'release-f94f2fc1', 'release-725b6284', 'release-4d1ab0a0',
-                         'release-93c2c880', 'release-e29665a5')]
+RELEASE_HEADERS = pathlib.Path(HERE, '../golden/release-e29665a5/installed_headers.txt')
 RUNTIME = {'libc', 'libm', 'libstdc++', 'libgcc_s', 'libssl', 'libcrypto'}
 
 
@@ -118,9 +115,7 @@ class Installed(SystemTest):
 
     @unittest.skipUnless(shutil.which('cmake'), 'cmake is missing; install CMake 4.4')
     def test_cmake_takes_earlier_versions_and_no_later_one(self):
-        found = {'0.1': 1, '0.1.0 EXACT': 1, '0.1 EXACT': 1, '0.1...<0.2': 1, '0.2': 1, '0.2.0': 1, '0.2.0 EXACT': 1,
-                 '0.2...<0.3': 1, '0.3.0 EXACT': 1, '0.4.0 EXACT': 1, '0.5.0 EXACT': 1, '0.6.0 EXACT': 1,
-                 '0.1.1 EXACT': 0, '99': 0}
+        found = {'0.1': 1, '0.5': 1, '0.5...<0.6': 1, '0.6.0 EXACT': 1, '0.5.0 EXACT': 0, '99': 0}
         with open(os.path.join(self.scratch, 'CMakeLists.txt'), 'w', encoding='ascii') as file:
             file.write('cmake_minimum_required(VERSION 3.25)\nproject(user CXX)\n')
             file.writelines(f'find_package(fulmar {line} CONFIG QUIET)\nmessage(STATUS "{line}: ${{fulmar_FOUND}}")\n'
@@ -147,15 +142,12 @@ class Installed(SystemTest):
         self.assertIn('build with GCC 16', refused.stderr)
 
     def test_headers(self):
-        """All public ones, and every path that a release had."""
+        """All public ones, and those of the last release."""
         source = os.path.join(self.scratch, 'all.cc')
         include = os.path.join(self.prefix, 'include')
         public = [os.path.relpath(os.path.join(folder, file), include) for folder, _, files in os.walk(f'{include}/fulmar')
                   for file in files if '/detail' not in folder]
-        release = []
-        for path in RELEASES:
-            with open(path, encoding='ascii') as file:
-                release += file.read().split()
+        release = [each for each in RELEASE_HEADERS.read_text('ascii').split() if each.startswith('fulmar/')]
         self.assertGreater(min(len(public), len(release)), 50)
         with open(source, 'w', encoding='ascii') as file:
             file.writelines(f'#include <{header}>\n' for header in [*public, *release])

@@ -3,13 +3,13 @@
 on the directory that the other build has left. Nothing that was acknowledged is lost or there twice, clients are served
 all the while, and no member of the release is sent a message that it does not take. Then they move to this
 build for good and raise the level, and a member of the release ends at the log. Last, a sequencer takes the same steps
-under the release's gateways and replicas, if the release has any."""
+under the release's gateways and replicas."""
 import json
 import os
 
 import lab
 from cluster_failover import MORE_ANSWERS, States
-from cluster_rolling_sequencer import is_at_newest_level, play_sequencer, raise_level
+from cluster_rolling_sequencer import found_at_level, play_sequencer, raise_level
 from harness import FULMAR, SLOW, await_that, release, run as run_program
 from harness.cluster import NODE, REFUSED, Cluster
 from harness.network import Loopback
@@ -56,11 +56,6 @@ def move_for_good(run, cluster, load, old):
     first, *others = cluster.members
     for member in others:
         replace(cluster, member, NODE)
-    if is_at_newest_level(others[0]):
-        replace(cluster, first, NODE)
-        load.await_answers(MORE_ANSWERS)
-        run.say('the release has the newest level already')
-        return
     waits = f'member {first.id} runs an older version'
     await_that(lambda: others[0].status()['upgrade_waits_for'] == waits, 'the status names the older member', 30)
     refused = run_program([FULMAR, 'cluster', 'upgrade', '--dir', others[0].driver_dir])
@@ -90,12 +85,12 @@ def longest_silence(history):
 
 def play(run):
     options = run.options
-    old = release.programs(options.commit, options.release)
+    old = release.programs(options.release)
     new = {'fulmar-node': NODE}
     with Cluster(Loopback(), run.out, settings=SETTINGS) as cluster:
         for member in cluster.members:
             member.program = old['fulmar-node']
-        cluster.start_all()
+        found_at_level(cluster, options.level)
         history = os.path.join(cluster.dir, 'history.jsonl')
         load = cluster.load('--clients', options.clients, '--in-flight', 4, '--rate', options.rate, '--seed', 1,
                             '--history', history)
@@ -121,9 +116,8 @@ def play(run):
         result['why'] = judged['violation']
     elif not result['pass']:
         result['why'] = f'no client was answered for {silence:.0f} ms, and {SILENCE_MAX_MS:.0f} ms are allowed'
-    elif 'exchange_engine' in old:
-        result['sequencer'] = play_sequencer(run.say, old, knows_rules=options.commit != '579fdcf',
-                                             has_requester=options.commit not in ('579fdcf', 'f94f2fc1'))
+    else:
+        result['sequencer'] = play_sequencer(run.say, old, options.level)
         if any(result['sequencer'].values()):
             result.update({'pass': False, 'why': f'a gateway of the release has counted {result["sequencer"]}'})
     return result
@@ -131,8 +125,8 @@ def play(run):
 
 if __name__ == '__main__':
     arguments = lab.parser(__doc__, has_secure=False)
-    arguments.add_argument('--commit', choices=list(release.TARGETS), default=next(iter(release.TARGETS)),
-                           help='the release (default: %(default)s)')
+    arguments.add_argument('--level', type=int, choices=range(1, 7), default=6,
+                           help='at which the release founds the clusters (default: %(default)s)')
     arguments.add_argument('--release', metavar='DIR',
                            help='where its programs are [they are built once, in ~/.cache/fulmar]')
     arguments.add_argument('--clients', type=int, default=4)

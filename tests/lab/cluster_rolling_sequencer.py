@@ -1,9 +1,7 @@
 """The second half of `scripts/lab rolling`: the release's matching engine and gateway keep working while a sequencer's members
 move to this build, back to the release, to this build again, and to the newest level. They also read the entries
-of a new member, and the gateway lives through a switch of versions. If the release has a Requester, those of both builds
-take the same steps."""
+of a new member. The Requesters of both builds take the same steps."""
 import json
-import os
 import struct
 import subprocess
 import tempfile
@@ -12,10 +10,8 @@ from harness import FULMAR, FULMARD, SLOW, Process, await_that, limit, run
 from harness.cluster import NODE, Cluster, Member
 from harness.network import Loopback
 
-ENGINE = os.environ.get('EXCHANGE_PROGRAMS', 'build/apps/examples/exchange') + '/exchange_engine_both'
-SETTINGS = {'services': [], 'sequencer': {'enabled': True}, 'log-term-length': '256k', 'segment-length': '256k',
-            'snapshot-interval': '256k'}
-RETENTION = {'enabled': True, 'retention': '1s', 'log-max': '8m'}
+SETTINGS = {'services': [], 'log-term-length': '256k', 'segment-length': '256k',
+            'snapshot-interval': '256k', 'sequencer': {'enabled': True, 'retention': '1s', 'log-max': '8m'}}
 # The exchange's CancelOrder for order 0, which the engine rejects. Its bytes are a line of ASCII.
 CANCEL = struct.pack('<4HQ', 8, 2, 92, 1, 0).decode('ascii') + '\n'
 
@@ -24,7 +20,7 @@ class OldPrograms:
     """The release's engines and gateways, on a media driver of their own."""
 
     def __init__(self, programs: dict[str, str], cluster: Cluster, directory: str) -> None:
-        self.programs = {**programs, 'new_engine': ENGINE}
+        self.programs = programs
         self.cluster = cluster
         self.directory = directory
         self.processes = [Process([FULMARD, '--dir', f'{directory}/driver'])]
@@ -42,9 +38,9 @@ class OldPrograms:
         engine.await_line('live at index', 60)
         return engine
 
-    def add_requesters(self) -> None:
-        """Starts `fulmar send` of both builds. They share one name, and stay until the end."""
-        for tool in (self.programs['fulmar'], FULMAR):
+    def add_requesters(self, *tools: str) -> None:
+        """Starts `fulmar send` of these builds. They share one name, and stay until the end."""
+        for tool in tools:
             self.processes.append(Process([tool, 'send', '--to', 'engine', '--json', '--timeout', round(limit(60)), '--dir',
                                            f'{self.directory}/driver', '--members', self.cluster.ingress()],
                                           stdin=subprocess.PIPE))
@@ -68,15 +64,20 @@ class OldPrograms:
             process.finish()
 
 
-def roll(cluster: Cluster, program: str, **settings: object) -> None:
+def found_at_level(cluster: Cluster, level: int) -> None:
+    """Later starts have no `level`, as the changelog asks."""
+    cluster.start_all(level=level)
+    cluster.leader()
+
+
+def roll(cluster: Cluster, program: str) -> None:
     leader = cluster.leader()
     for member in sorted(cluster.members, key=lambda member: member is leader):
         assert member.process.stop(30 * SLOW) == 0, member.output()
         member.program = program
-        cluster.start(member, **settings)
+        cluster.start(member)
         cluster.await_caught_up(member)
-        # The release does not report its readiness.
-        await_that(lambda member=member: member.status().get('ready', True), f'member {member.id} is ready', 30)
+        await_that(lambda member=member: member.status()['ready'], f'member {member.id} is ready', 30)
 
 
 def is_at_newest_level(member: Member) -> bool:
@@ -86,8 +87,6 @@ def is_at_newest_level(member: Member) -> bool:
 
 def raise_level(cluster: Cluster) -> None:
     """Waits until every member has applied the entry."""
-    if is_at_newest_level(cluster.leader()):
-        return
     await_that(lambda: not cluster.leader().status()['upgrade_waits_for'], 'all members have reported', 30)
     raised = run([FULMAR, 'cluster', 'upgrade', '--dir', cluster.members[0].driver_dir])
     assert raised.returncode == 0, raised.output()
@@ -110,40 +109,8 @@ def change_members(cluster: Cluster, old: OldPrograms) -> None:
     cluster.members.remove(member)
 
 
-def check_switch(cluster: Cluster, old: OldPrograms) -> None:
-    """An engine of the release prevents a switch, and is refused after one."""
-    words = ('sequencer', 'switch', 'engine', '--to', 2)
-    former = old.start_engine('a')
-    gateway = old.start('exchange_load', '--name', 'across', '--rate', 200, '--count', round(200 * limit(20)),
-                        '--patience', round(limit(60)))
-    old.start('new_engine', '--replica', 'b', '--snapshots', f'{old.directory}/b').await_line('live at index', 60)
-    refused = order(cluster, *words)
-    assert refused.returncode == 1 and "replica 'a'" in refused.stderr, refused.output()
-    assert former.stop(30) == 0, former.output()
-    switched = order(cluster, *words)
-    assert switched.returncode == 0, switched.output()
-    assert gateway.poll() is None, f'the gateway has ended before the switch: {gateway.output()}'
-    old.check_orders()
-    late = old.start('exchange_engine', '--replica', 'a', '--snapshots', f'{old.directory}/a')
-    assert late.wait(60) != 0 and "replica 'a'" in late.stderr, late.output()
-    old.check_orders()
-    assert gateway.wait(60) == 0, f'a gateway of the release: {gateway.output()}'
-
-
-def check_logins(cluster: Cluster, old: OldPrograms) -> None:
-    """A replica of the release logs in, but sends no credentials with its replays."""
-    path = os.path.join(old.directory, 'credentials')
-    with open(path, 'w', encoding='ascii') as file:
-        file.write('engine secret\n')
-    os.chmod(path, 0o600)
-    roll(cluster, NODE, **{'credentials-file': path})
-    cluster.members[0].process.await_line('notice: readers may replay the log without a login')
-    old.start_engine('a', '--credentials-file', path).stop(30)
-    roll(cluster, NODE)
-
-
 def check_tool(old: OldPrograms) -> None:
-    """The tool of a release with levels shows the status, and backs up and exports a log that has entries of a higher one."""
+    """The release's tool shows the status, and backs up and exports a log that has entries of a higher one."""
     def tool(*words: object, noun: str = 'sequencer') -> str:
         done = run([old.programs['fulmar'], noun, *words, '--dir', f'{old.directory}/driver',
                     '--members', old.cluster.ingress()], 60)
@@ -162,22 +129,19 @@ def check_tool(old: OldPrograms) -> None:
     assert 'halted' in tool('log', '--from', index, '--end'), 'the export ends at the record of a command'
 
 
-def play_steps(say, programs: dict[str, str], cluster: Cluster, old: OldPrograms, knows_rules: bool,
-               has_requester: bool) -> dict[str, int]:
+def play_steps(say, programs: dict[str, str], cluster: Cluster, old: OldPrograms, level: int) -> dict[str, int]:
     engines = [old.start_engine(name) for name in 'ab']
     filling = old.start('exchange_load', '--name', 'filling', '--rate', 5000, '--count', 10**9)
     await_that(lambda: all(member.status()['log_begin'] > 0 for member in cluster.members), 'a purge by the release', 90, filling)
     filling.stop(60)
     steady = old.start('exchange_load', '--name', 'steady', '--rate', 200, '--count', 10**9, '--patience', round(limit(60)))
-    if has_requester:
-        old.add_requesters()
+    old.add_requesters(programs['fulmar'], *[FULMAR] * (level >= 5))  # This build's waits for an upgrade of an older log.
     for program in (NODE, programs['fulmar-node'], NODE):
         roll(cluster, program)
         old.check_orders()
         say(f"the release's engines and gateways work with {program}")
     raise_level(cluster)
-    if has_requester:
-        old.add_requesters()  # This build's gets an inbox now, and its name from the leader.
+    old.add_requesters(programs['fulmar'], FULMAR)
     old.check_orders()
     # From its own snapshot, by a replay across the entry that raised the level.
     engines[1].kill()
@@ -190,26 +154,19 @@ def play_steps(say, programs: dict[str, str], cluster: Cluster, old: OldPrograms
     assert steady.poll() is None, f'a gateway of the release has ended: {steady.output()}'
     steady.stop(60)
     assert engines[1].stop(30) == 0, engines[1].output()
-    if knows_rules:
-        check_tool(old)
-    else:
-        check_logins(cluster, old)
-        check_switch(cluster, old)
-        say("the release's gateways work across a switch, and its engines are refused")
+    check_tool(old)
     result = json.loads(steady.stdout[steady.stdout.index('{'):])
     return {key: result[key] for key in ('duplicated', 'contradictions')}
 
 
-def play_sequencer(say, programs: dict[str, str], knows_rules: bool, has_requester: bool) -> dict[str, int]:
+def play_sequencer(say, programs: dict[str, str], level: int) -> dict[str, int]:
     """Returns the faults that a gateway has counted which ran all the while."""
-    settings = {**SETTINGS, 'sequencer': RETENTION} if knows_rules else SETTINGS
-    with tempfile.TemporaryDirectory(prefix='fulmar-rolling-') as directory, Cluster(Loopback(), settings=settings) as cluster:
+    with tempfile.TemporaryDirectory(prefix='fulmar-rolling-') as directory, Cluster(Loopback(), settings=SETTINGS) as cluster:
         for member in cluster.members:
             member.program = programs['fulmar-node']
-        cluster.start_all()
-        cluster.leader()
+        found_at_level(cluster, level)
         old = OldPrograms(programs, cluster, directory)
         try:
-            return play_steps(say, programs, cluster, old, knows_rules, has_requester)
+            return play_steps(say, programs, cluster, old, level)
         finally:
             old.close()

@@ -1,4 +1,4 @@
-"""Flags, JSON keys, routes and metrics of the releases: users' scripts name them, so that none may go. New ones are welcome.
+"""Flags, JSON keys, routes and metrics of the last release: users' scripts name them, so that none may go. New ones are welcome.
 
 usage: names.py                 the test
        names.py --write DIR     the lists of the programs that the environment names
@@ -207,11 +207,7 @@ class Names(SystemTest):
         start.processes.clear()
 
     def assert_kept(self, name, found):
-        for release, directory in RELEASES.items():
-            if release == 'd41944b' and name in ('routes.txt', 'metrics.txt'):
-                continue  # it had no --http
-            with self.subTest(release=release, list=name):
-                self.assertFalse(missing_from(found, os.path.join(directory, name)), 'scripts of users name what is gone')
+        self.assertFalse(missing_from(found, os.path.join(RELEASES['e29665a5'], name)), 'scripts of users name what is gone')
 
     def test_every_flag(self):
         self.assert_kept('flags.txt', flags() | {'fulmar-node --open-replays'})  # CHANGELOG.md has a step for it.

@@ -131,12 +131,13 @@ def member_ports(members):
 class Members:
     """Three of a cluster."""
 
-    def __init__(self, directory, driver, ports):
+    def __init__(self, directory, driver, ports, absent=None):
         self.driver = driver
+        self.present = [number for number in range(3) if number != absent]
         self.ingress = ','.join(f'{number}=127.0.0.1:{port}' for number, port in enumerate(ports))
         members = {number: f'127.0.0.1:{port}' for number, port in enumerate(ports)}
         self.processes = []
-        for number in range(3):
+        for number in self.present:
             config = write_config(f'{driver}/node{number}.toml', {
                 'id': number, 'dir': f'{directory}/node{number}', 'driver-dir': f'{driver}/driver{number}', **MEMBER,
                 'members': members})
@@ -149,7 +150,7 @@ class Members:
         return json.loads(check(answer).stdout)
 
     def all_status(self):
-        return [self.status(member) for member in range(3)]
+        return [self.status(member) for member in self.present]
 
     def leader(self):
         return await_that(lambda: [each['member'] for each in self.all_status() if each['serving']],

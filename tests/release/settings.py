@@ -22,6 +22,7 @@ class Settings(SystemTest):
         with open(os.path.join(self.golden, 'settings', name), encoding='ascii') as file:
             # The steps "Settings need their units" and "Replays need a login" in CHANGELOG.md.
             text = file.read().replace('retention = "30m"', 'retention = "30min"').replace('open-replays = true\n', '')
+            text = re.sub(r'(?m)^level = "?[1-5]"?$', 'level = 6', text)  # "Members serve from level 6"
             return string.Template(text).substitute(
                 dir=self.scratch, port=udp_ports(5), listen=udp_port(), ingress=udp_port())
 

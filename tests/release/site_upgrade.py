@@ -1,55 +1,75 @@
-"""`deploy --restart` upgrades the members of a release, whose followers pass no question on to their leader.
+"""One `deploy --restart` upgrades a site of the last release, while a gateway of that release is answered.
 
-usage: site_upgrade.py [DIRECTORY]      with that release's fulmar-node; by default, it is built"""
+usage: site_upgrade.py [DIRECTORY]      with that release's programs; by default, they are built"""
+import concurrent.futures
 import filecmp
-import json
 import pathlib
 import shutil
+import struct
+import subprocess
 import sys
+import time
 
-from harness import FULMAR, main, release
+from harness import FULMAR, FULMARD, SLOW, SystemTest, await_that, main, release
 from harness.machines import NODE, Machines
-from harness.site_rig import HOSTS, SMALL_MEMBER, prepend, write_idle_application
-from stored_site import SAMPLE, SiteTest
+from harness.site_rig import HOSTS, SMALL_MEMBER, add_settings
 
 DIRECTORY = sys.argv.pop() if len(sys.argv) > 1 else None
+PACKAGE = {'fulmar': FULMAR, 'fulmard': FULMARD, 'fulmar-node': NODE}
+# The exchange's CancelOrder for order 0, which the engine rejects. Its bytes are a line of ASCII.
+CANCEL = struct.pack('<4HQ', 8, 2, 92, 1, 0).decode('ascii') + '\n'
 
 
-def install_member(machine, program):
-    """Replaces the program as a package does, under a process that may run it."""
-    machine.path('/run/bin/fulmar-node').unlink()
-    shutil.copy(program, machine.path('/run/bin/fulmar-node'))
+def install(machine, programs):
+    """Replaces the programs as a package does, under processes that may run them."""
+    for name in PACKAGE:
+        machine.shell(f'! mountpoint -q /run/bin/{name} || umount /run/bin/{name}; rm /run/bin/{name}')
+        shutil.copy(programs[name], machine.path(f'/run/bin/{name}'))
 
 
-class SiteUpgrade(SiteTest):
-    def test_the_members_restart_with_this_build(self):
-        older = pathlib.Path(DIRECTORY, 'fulmar-node') if DIRECTORY else release.programs('725b6284', None)['fulmar-node']
-        shutil.unpack_archive(SAMPLE, self.top)  # A plain site needs no shifted clock, which its services would not share.
-        site = self.top / 'plain'
-        machines = Machines(self, *HOSTS, are_real=True)
-        for host in site.glob('host*'):
-            prepend(host / 'etc/fulmar-node-plain.toml', SMALL_MEMBER)
-            write_idle_application(host / 'programs/counter.v1', 'counter')
+class SiteUpgrade(SystemTest):
+    def upgrade(self, *options):
+        old = release.programs(DIRECTORY)
+        site = pathlib.Path(self.scratch, 'prod')
+        machines = Machines(self, *HOSTS, 'desk', are_real=True)
         for machine in machines:
-            machine.shell('umount /run/bin/fulmar-node')
-            install_member(machine, older)
+            install(machine, old)
+        machines.succeed(old['fulmar'], 'init', 'prod', *HOSTS, '--out', site, '--application', old['exchange_engine'],
+                         '--gateway', 'teller', *options)
+        add_settings(site, SMALL_MEMBER)
+        for words in [], ['teller', 'desk']:
+            machines.succeed(old['fulmar'], 'site', 'deploy', site, *words)
+        send = 'exec fulmar send --cluster /etc/fulmar/prod/teller.toml --json --timeout 60'
+        gateway = self.start([machines.ssh, 'desk', send], stdin=subprocess.PIPE)
 
-        def assert_all_run(program):
-            machines.succeed(FULMAR, 'status', '--cluster', site, '--wait', '--whole', '--timeout', 60)
-            for machine in machines:
-                self.assertTrue(filecmp.cmp(machine.path(f'/proc/{machine.processes()["fulmar-node@plain"]}/exe'), program))
-        machines.succeed(site / 'deploy')
-        assert_all_run(older)
+        def ask():
+            """Returns how long the answer took."""
+            began, before = time.monotonic(), gateway.stdout.count('"answered"')
+            gateway.send(CANCEL)
+            await_that(lambda: gateway.stdout.count('"answered"') > before, 'an answer', 60, gateway)
+            return time.monotonic() - began
+        ask()
         for machine in machines:
-            install_member(machine, NODE)
-        # Without the leader's machine, the deploy has to log in at the leader from a follower's.
-        leader = json.loads(machines.succeed(FULMAR, 'cluster', 'status', '--cluster', site, '--json'))['leader']
-        before = machines.processes()
-        with machines.away(HOSTS[leader]):
-            partial = machines.attempt(FULMAR, 'site', 'deploy', site, '--restart')
-        self.assertNotEqual(machines.processes(), before, partial.output())
-        machines.succeed(FULMAR, 'site', 'deploy', site, '--restart')
-        assert_all_run(NODE)
+            install(machine, PACKAGE)
+        waits = []
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            deploy = pool.submit(machines.succeed, FULMAR, 'site', 'deploy', site, '--restart')
+            while not deploy.done():
+                waits.append(ask())
+            deploy.result()
+        waits.append(ask())
+        print(f'{len(waits)} answers, the slowest after {max(waits):.2f} s')
+        self.assertLess(max(waits), 3 * SLOW)
+        machines.succeed(FULMAR, 'status', '--cluster', site, '--wait', '--whole', '--timeout', 60)
+        for host in HOSTS:
+            running = machines[host].path(f'/proc/{machines[host].processes()["fulmar-node@prod"]}/exe')
+            self.assertTrue(filecmp.cmp(running, NODE))
+
+    def test_a_sealed_site(self):
+        self.upgrade()
+
+    def test_a_plain_site(self):
+        self.upgrade('--plain')
 
 
 if __name__ == '__main__':

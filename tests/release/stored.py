@@ -64,8 +64,8 @@ class StoredArchive(Stored):
 
 
 class StoredCluster(Stored):
-    def start_members(self, directory):
-        members = Members(directory, self.scratch, member_ports(3))
+    def start_members(self, directory, absent=None):
+        members = Members(directory, self.scratch, member_ports(3), absent=absent)
         for process in members.processes:
             self.addCleanup(process.finish)
         return members
@@ -76,6 +76,7 @@ class StoredCluster(Stored):
         members.leader()
         for was, now in zip(before, members.await_equal()):
             with self.subTest(member=was['member']):
+                self.assertEqual(now['level'], 6)
                 self.assertGreaterEqual(now['commit'], was['commit'])
                 for key in ('snapshot', 'sessions', 'log_begin', 'durability'):
                     self.assertEqual(now[key], was[key], key)
@@ -83,6 +84,11 @@ class StoredCluster(Stored):
                                  [member['disk'] for member in was['members']])
         self.assertIn(' 1 passed', members.clients('read').stdout)
         self.assertEqual(len({state['state_hash'] for state in members.await_equal()}), 1)
+
+    def test_two_members_serve_without_the_third(self):
+        members = self.start_members(self.unpack('cluster')[0], absent=2)
+        self.assertEqual(members.status(members.leader())['level'], 6)
+        self.assertIn(' 1 passed', members.clients('read').stdout)
 
     def test_a_member_without_its_log_is_taken_in_again(self):
         directory, _ = self.unpack('cluster')

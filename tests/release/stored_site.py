@@ -13,7 +13,7 @@ from samples import pack
 from surface import NODE, RELEASES
 
 from harness import FULMAR, SystemTest, main, run, udp_ports
-from harness.machines import Machines, write_script
+from harness.machines import Machines
 from harness.site_rig import HOSTS, SMALL_MEMBER, files_in, prepend, replace_in, write_idle_application
 
 PEER = os.environ['SEQUENCER_PEER']
@@ -44,23 +44,6 @@ class StoredSite(SiteTest):
         path.write_text(f"#!/bin/sh\necho '{json.dumps({'application': 'counter', 'version': version})}'\n")
         path.chmod(0o755)
         return path
-
-    def deploy(self, site):
-        """It reaches no machine, but the folder notes that it has."""
-        self.succeed(self.top / site / 'deploy', env={'SSH': 'echo', 'PATH': f'{os.path.dirname(FULMAR)}:{os.environ["PATH"]}'})
-
-    def write_sample(self):
-        """Run this by name to write the sample; see tests/golden/README.md."""
-        self.top.mkdir()
-        (self.top / 'written').write_text(str(int(time.time())))
-        common = ['--application', self.program(1), '--gateway', 'teller']
-        self.succeed(FULMAR, 'init', 'prod', '127.0.0.1', '--out', self.top / 'prod', *common, '--operator', 'ops',
-                     '--reader', 'audit')
-        self.succeed(FULMAR, 'init', 'plain', '10.0.0.10', '10.0.0.11', '10.0.0.12', '--out', self.top / 'plain', *common,
-                     '--plain')
-        self.deploy('plain')
-        self.succeed(FULMAR, 'site', 'rotate-key', self.top / 'plain')
-        pack(self.top, SAMPLE)
 
     def install(self, folder, port=20000):
         """Returns a copy of a folder whose files name its own paths, as `install` would put them into /etc/fulmar."""
@@ -95,7 +78,6 @@ class StoredSite(SiteTest):
         for words in (('site', 'gateway', site, 'desk'), ('site', 'application', site, self.program(2)),
                       ('site', 'remove', site, 'audit'), ('secure', 'renew', site)):
             self.succeed(FULMAR, *words)
-        self.deploy('prod')
         drivers = json.loads(self.succeed(FULMAR, 'secure', 'status', site, '--json'))['drivers']
         self.assertEqual({each['name'].split('.')[0]: each['fault'] for each in drivers},
                          dict.fromkeys(['admin', 'backup', 'desk', 'host0', 'ops', 'teller']))
@@ -106,8 +88,9 @@ class StoredSite(SiteTest):
             return [line.split()[0] for line in (self.top / 'plain/host1/etc/plain/members.key').read_text().splitlines()]
         self.unpack()
         _, new = keys()
+        machines = Machines(self, *HOSTS)
         for _ in range(2):
-            self.deploy('plain')
+            machines.succeed(FULMAR, 'site', 'deploy', self.top / 'plain')
             self.succeed(FULMAR, 'site', 'rotate-key', self.top / 'plain')
         self.assertEqual(keys(), [new])
         self.succeed(NODE, '--config', self.install('plain/host1') / 'etc/fulmar-node-plain.toml', '--print-config')
@@ -139,31 +122,11 @@ class Takeover(SiteTest):
                 before = {path: meaning_of(path, content) for path, content in files_in(site).items()}
                 self.succeed(FULMAR, 'site', 'application', site, site / 'host0/programs/counter.v1')
                 after = {path: meaning_of(path, content) for path, content in files_in(site).items()}
-                self.assertEqual([path for path in before if after.get(path) != before[path]], [])
+                changed = {path.rpartition('/')[2] for path in before if after.get(path) != before[path]}
+                self.assertEqual(changed - {'restored'}, {'deploy', 'install'})
                 described = after['site.toml']
                 table = described if len(described['member']) == 1 else described['member']['0']
                 self.assertEqual((described['shared-user'], table['settings']['log-mtu']), (True, 1024))
-
-    def test_the_released_scripts_work_until_the_machines_have_the_new_package(self):
-        site = self.top / 'prod'
-        machines = Machines(self, '127.0.0.1', 'desk')
-        machines['127.0.0.1'].get_older_package()
-        self.succeed(FULMAR, 'site', 'gateway', site, 'till')
-        script = (site / 'deploy').read_text()
-        self.assert_refused(machines.attempt(FULMAR, 'site', 'deploy', site), 1, '127.0.0.1', 'works as before')
-        self.assertEqual((site / 'deploy').read_text(), script)
-        self.assertIn('fulmar-node@prod is started', machines.succeed(site / 'deploy'))
-        self.assertIn('fulmard@prod.till is started', machines.succeed(site / 'deploy', 'till', 'desk'))
-        self.assertIn(machines['desk'].path('/etc/fulmar/prod/till.login').read_text(),
-                      machines['127.0.0.1'].path('/etc/fulmar/prod/logins').read_text())
-
-    def test_a_released_script_sends_nothing_if_a_denial_cannot_be_seen(self):
-        self.succeed(FULMAR, 'secure', 'deny', self.top / 'prod', 'teller')
-        for older_or_missing in ('echo "no such verb" >&2; exit 2', 'exit 127'):
-            write_script(self.top / 'fulmar', f'#!/bin/sh\n{older_or_missing}\n')
-            refused = run([self.top / 'prod/deploy'], env={'SSH': 'echo', 'PATH': f'{self.top}:{os.environ["PATH"]}'})
-            self.assert_refused(refused, 1, 'host0 is not sent', 'PATH')
-            self.assertEqual(refused.stdout, '')
 
     def take_over(self, site, machines):
         """The released scripts have filled the machines."""
