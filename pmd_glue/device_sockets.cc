@@ -1,7 +1,6 @@
 #include "pmd_glue/device_sockets.h"
 
 #include <algorithm>
-#include <charconv>
 #include <filesystem>
 #include <linux/if_packet.h>
 #include <linux/if_xdp.h>
@@ -9,6 +8,8 @@
 #include <sys/socket.h>
 #include <unistd.h>
 #include <utility>
+
+#include "base/parse.h"
 
 namespace fulmar::pmd_glue {
 namespace {
@@ -27,9 +28,7 @@ std::vector<DeviceSockets::Socket> DeviceSockets::all() const {
     std::vector<Socket> found;
     std::error_code error;
     for (const auto& entry : std::filesystem::directory_iterator("/proc/self/fd", error)) {
-        const auto text = entry.path().filename().string();
-        int fd = -1;
-        std::from_chars(text.data(), text.data() + text.size(), fd);
+        const int fd = base::parse<int>(entry.path().filename().string()).value_or(-1);
         const auto cookie = socket_option<int>(fd, SOL_SOCKET, SO_DOMAIN) == family_
                                 ? socket_option<std::uint64_t>(fd, SOL_SOCKET, SO_COOKIE)
                                 : 0;

@@ -2,11 +2,12 @@
 
 #include <algorithm>
 #include <cerrno>
-#include <charconv>
 #include <pthread.h>
 #include <sched.h>
 #include <system_error>
 #include <utility>
+
+#include "base/parse.h"
 
 namespace fulmar::pmd_glue {
 namespace {
@@ -23,8 +24,7 @@ Unexpected<Error> bad_list(std::string_view part) {
 }
 
 bool parse_number(std::string_view text, int& value) {
-    const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), value);
-    return error == std::errc{} && end == text.data() + text.size() && value >= 0 && value <= kCpuMax;
+    return base::parse_into(text, value) && value >= 0 && value <= kCpuMax;
 }
 
 /// Better cores first: on the device's node, isolated, first hyper-thread of a core not yet taken, low number

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <cctype>
-#include <charconv>
 #include <mutex>
 #include <rte_telemetry.h>
 #include <rte_version.h>
@@ -10,6 +9,7 @@
 #include <string_view>
 
 #include "base/assert.h"
+#include "base/parse.h"
 
 namespace fulmar::pmd_glue {
 namespace {
@@ -96,12 +96,8 @@ void write(const std::vector<TelemetryEntry>& entries, std::size_t first, rte_te
 
 int answer(const char* name, const char* parameter, rte_tel_data* out) {
     std::size_t first = 0;
-    if (parameter != nullptr) {
-        const std::string_view text(parameter);
-        const auto parsed = std::from_chars(text.data(), text.data() + text.size(), first);
-        if (parsed.ec != std::errc() || parsed.ptr != text.data() + text.size()) {
-            return -1;  // the client reads `null`
-        }
+    if (parameter != nullptr && !base::parse_into(parameter, first)) {
+        return -1;  // the client reads `null`
     }
     Registry& all = registry();
     const std::lock_guard lock(all.mutex);

@@ -113,9 +113,17 @@ constexpr std::array kTimeUnitWords{Word<TimeUnit>{cluster::kTimeUnitNames[0], T
     Word<TimeUnit>{cluster::kTimeUnitNames[1], TimeUnit{1}},
     Word<TimeUnit>{cluster::kTimeUnitNames[2], TimeUnit{2}}};
 
-constexpr std::array kLevelWords{Word<Level>{"1", Level::kFirst}, Word<Level>{"2", Level::kHistory},
-    Word<Level>{"3", Level::kFast}, Word<Level>{"4", Level::kRepair}, Word<Level>{"5", Level::kInbox},
-    Word<Level>{"6", Level::kLimits}, Word<Level>{"7", Level::kCautions}};
+struct FirstLevel {
+    [[nodiscard]] Result<Level> parse(std::string_view text) const {
+        if (text != "6" && text != "7") {
+            return fail(ErrorCode::kGeneric,
+                R"(write 6 or 7, or leave it out; see "Members serve from level 6" in CHANGELOG.md)");
+        }
+        return text == "6" ? Level::kLimits : Level::kCautions;
+    }
+    [[nodiscard]] std::string show(Level value) const { return std::to_string(static_cast<int>(value)); }
+    [[nodiscard]] std::string limits() const { return "6, 7"; }
+};
 
 constexpr std::array kAuthenticatorWords{Word<bool>{"file", false}, Word<bool>{"ipc", true}};
 
@@ -314,8 +322,8 @@ void add_history(SettingTable& table, NodeOptions& o) {
     MemberOptions& m = o.member;
     table.add({"may-found"}, m.may_found, config::Switch{},
         "Whether this member founds a new cluster without `fulmar cluster found` when its directory is empty, as an unmounted disk's is too");
-    table.add({"level"}, m.first_level, Words<Level>{kLevelWords},
-        "The level at which a new cluster starts; 1 lets its members go back to an older version. "
+    table.add({"level"}, m.first_level, FirstLevel{},
+        "The level at which a new cluster starts; 6 lets its members go back to 0.5.0. "
         "`fulmar cluster upgrade` raises the level of an existing cluster");
     table.add({"serve-backups"}, m.serves_backups, config::Switch{},
         "Let `fulmar backup run` read the log and the snapshots of a plain cluster; a sequencer always does");

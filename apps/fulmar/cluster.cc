@@ -120,7 +120,7 @@ constexpr std::array kVerbs{
         [](const MemberStatus& status, std::int32_t) {
             return status->get<"level">() && status->get<"level">() == status->get<"newestLevel">();
         },
-        "the cluster is at the newest level, and members of older versions can no longer run in it",
+        "the cluster is at the newest level that this member knows, and members that do not know it can no longer run",
         "the leader has begun to raise the level, which is not applied yet: see {1}"},
 };
 
@@ -222,10 +222,6 @@ std::string warnings_after(MemberLine& line, OperatorVerb verb, bool is_finished
         const auto status = line.status();
         const auto even = status ? cluster::even_voters(health_in(*status).voters) : std::nullopt;
         text = even ? "; " + words_for(*even).text : "";
-    }
-    if (verb == OperatorVerb::kRemove) {
-        text +=
-            "; gateways and replicas of older versions learn no addresses, so restart them with the new list of members";
     }
     return text;
 }

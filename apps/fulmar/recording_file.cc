@@ -2,7 +2,6 @@
 
 #include <array>
 #include <cerrno>
-#include <charconv>
 #include <cstdio>
 #include <filesystem>
 #include <fmt/format.h>
@@ -11,6 +10,7 @@
 #include <system_error>
 #include <utility>
 
+#include "base/parse.h"
 #include "config/input_limits.h"
 #include "wire/frame.h"
 
@@ -35,10 +35,7 @@ std::int64_t base_position(const std::string& path) {
     if (dash == std::string::npos) {
         return 0;
     }
-    const char* begin = stem.data() + dash + 1;
-    const char* end = stem.data() + stem.size();
-    const auto parsed = std::from_chars(begin, end, position);
-    return parsed.ec == std::errc{} && parsed.ptr == end ? position : 0;
+    return base::parse_into(std::string_view(stem).substr(dash + 1), position) ? position : 0;
 }
 
 bool read_exactly(std::FILE* file, std::byte* to, std::size_t length) {

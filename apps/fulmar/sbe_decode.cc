@@ -1,5 +1,4 @@
 // fulmar sbe decode: messages as JSON by a schema that is read when the program runs.
-#include <charconv>
 #include <filesystem>
 #include <fmt/format.h>
 #include <memory>
@@ -12,6 +11,7 @@
 #include "apps/fulmar/sbe_schema.h"
 #include "apps/fulmar/sbe_verbs.h"
 #include "apps/fulmar/stream_options.h"
+#include "base/parse.h"
 #include "base/text_encoding.h"
 #include "drivers/files/whole_file.h"
 #include "drivers/flags/number_flags.h"
@@ -61,13 +61,12 @@ class Decoder {
 
     /// Prints exactly one line, so that a program can pair it with its message.
     void decode_hex(std::string_view digits) {
-        digits.remove_prefix(base::find_text_mark(digits).length);
+        digits.remove_prefix(digits.starts_with(base::kUtf8Mark) ? base::kUtf8Mark.size() : 0);
         digits.remove_suffix(digits.ends_with('\r') ? 1 : 0);
         std::vector<unsigned char> bytes(digits.size() / 2);
         bool is_hex = digits.size() % 2 == 0;
         for (std::size_t at = 0; is_hex && at < bytes.size(); ++at) {
-            const char* const pair = digits.data() + 2 * at;
-            is_hex = std::from_chars(pair, pair + 2, bytes[at], 16).ptr == pair + 2;
+            is_hex = base::parse_into(digits.substr(2 * at, 2), bytes[at], 16);
         }
         const auto walked = sbe::walk(schema_, std::as_bytes(std::span(bytes)), visitor_);
         if (is_hex && walked) {
@@ -145,7 +144,9 @@ Status decode_hex_lines(const std::string& path, Decoder& decoder) {
         if (!line) {
             break;
         }
-        decoder.decode_hex(*line);
+        if (!line->empty()) {
+            decoder.decode_hex(*line);
+        }
     }
     return Done{};
 }

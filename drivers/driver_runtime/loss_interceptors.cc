@@ -1,10 +1,10 @@
 #include "drivers/driver_runtime/loss_interceptors.h"
 
 #include <bit>
-#include <charconv>
 #include <string_view>
 #include <utility>
 
+#include "base/parse.h"
 #include "config/text.h"
 
 namespace fulmar::drivers {
@@ -23,15 +23,8 @@ class Arguments {
             return otherwise;
         }
         T out{};
-        std::from_chars_result read{};
-        if constexpr (std::is_floating_point_v<T>) {
-            read = std::from_chars(value.data(), value.data() + value.size(), out);
-        } else {
-            const bool is_hex = value.starts_with("0x") || value.starts_with("0X");
-            value.remove_prefix(is_hex ? 2 : 0);
-            read = std::from_chars(value.data(), value.data() + value.size(), out, is_hex ? 16 : 10);
-        }
-        if (read.ec != std::errc() || read.ptr != value.data() + value.size()) {
+        const bool is_hex = std::is_integral_v<T> && (value.starts_with("0x") || value.starts_with("0X"));
+        if (!base::parse_into(value.substr(is_hex ? 2 : 0), out, is_hex ? 16 : 10)) {
             return fail(ErrorCode::kGeneric,
                 std::string(name) + " in " + config::quoted(text_) + " is not a valid number");
         }

@@ -1,8 +1,8 @@
 #include "drivers/memory_map/cgroups.h"
 
 #include <algorithm>
-#include <charconv>
 
+#include "base/parse.h"
 #include "drivers/files/whole_file.h"
 
 namespace fulmar::drivers {
@@ -20,9 +20,7 @@ std::string kernel_text(const std::filesystem::path& file) {
 
 /// Returns 0 for `max`, and for a file that is missing.
 std::int64_t leading_number(std::string_view text) {
-    std::int64_t number = 0;
-    (void)std::from_chars(text.data(), text.data() + text.size(), number);
-    return number;
+    return base::take_number<std::int64_t>(text).value_or(0);
 }
 
 /// Takes a file whose lines are `key number`.

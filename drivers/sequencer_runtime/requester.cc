@@ -3,7 +3,6 @@
 
 #include <algorithm>
 #include <poll.h>
-#include <unistd.h>
 #include <utility>
 
 #include "base/finally.h"
@@ -32,8 +31,7 @@ class Requester::Core {
         : own_driver_(std::move(own_driver)),
           client_(options.driver, std::move(sealing)),
           sequencer_(options.sequencer),
-          gateway_(std::move(options),
-              static_cast<std::uint64_t>(now().ns) * static_cast<std::uint64_t>(::getpid())) {}
+          gateway_(std::move(options)) {}
 
     static Result<Requester> open(
         RequesterOptions options, drivers::Sealing sealing, const drivers::PollingWishes& wishes) {

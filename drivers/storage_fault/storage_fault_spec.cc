@@ -5,6 +5,7 @@
 #include <charconv>
 #include <system_error>
 
+#include "base/parse.h"
 #include "config/duration.h"
 #include "config/size.h"
 #include "config/text.h"
@@ -40,12 +41,6 @@ Unexpected<Error> bad_part(std::string_view part, std::string_view why) {
     return fail(ErrorCode::kGeneric, "storage-fault: '" + quoted + "' " + std::string(why));
 }
 
-template <class T>
-bool parse_whole(std::string_view text, T& out) {
-    const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), out);
-    return error == std::errc{} && end == text.data() + text.size();
-}
-
 Status parse_flag(std::string_view part, StorageFaultSpec& spec) {
     if (part == "hold-unsynced") {
         spec.hold_unsynced = true;
@@ -63,7 +58,7 @@ Status parse_value(
         if (name == probability.name) {
             double parsed = 0;
             // The comparison also refuses "nan".
-            if (!parse_whole(value, parsed) || !(parsed >= 0.0 && parsed <= 1.0)) {
+            if (!base::parse_into(value, parsed) || !(parsed >= 0.0 && parsed <= 1.0)) {
                 return bad_part(part, "wants a probability from 0 to 1");
             }
             spec.*probability.value = parsed + 0.0;  // -0 becomes 0
@@ -90,7 +85,7 @@ Status parse_value(
         }
         spec.space = static_cast<std::uint64_t>(*size);
     } else if (name == "seed") {
-        if (!parse_whole(value, spec.seed)) {
+        if (!base::parse_into(value, spec.seed)) {
             return bad_part(part, "wants a whole number");
         }
     } else {

@@ -1,6 +1,6 @@
 #include "archive/segment.h"
 
-#include <charconv>
+#include "base/parse.h"
 
 namespace fulmar::archive {
 
@@ -8,13 +8,8 @@ namespace {
 
 /// A number that is written as segment_name writes it: no sign, no zero in front.
 std::optional<std::int64_t> parse_number(std::string_view text) {
-    std::int64_t value = 0;
-    const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), value);
-    if (error != std::errc{} || end != text.data() + text.size() || value < 0 ||
-        std::to_string(value) != text) {
-        return std::nullopt;
-    }
-    return value;
+    const auto value = base::parse<std::int64_t>(text);
+    return value && *value >= 0 && std::to_string(*value) == text ? value : std::nullopt;
 }
 
 }  // namespace

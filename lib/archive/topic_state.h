@@ -77,9 +77,8 @@ struct TopicState {
     bool lacks_marks = false;     ///< A run begins at its start for that reason.
     std::map<std::int64_t, RunFacts> runs;  ///< by number
 
-    // An archive of release 0.4.0 leaves the rest as it is.
     std::uint32_t witness = 0;   ///< of the run before `next_run`; 0: there is none, or it is forgotten
-    std::int64_t now_ms = -1;    ///< What lies beyond a run's `taken` arrives no earlier.
+    std::int64_t now_ms = 0;     ///< What lies beyond a run's `taken` arrives no earlier.
     std::int64_t held_ns = 0;    ///< between the question and `now_ms`; only clients of 0.5.0 read it
     std::int32_t writer_id = 0;  ///< for a new writer; 0: the topic's channel leaves it no choice of ids
     Resend resend{};
@@ -147,7 +146,7 @@ inline void put_topic(sbe::Encoder<TopicAnswer>& to, const TopicState& topic) {
     }
     constexpr std::int64_t kTimeMax = INT64_MAX / 4;  // Readers add times too.
     topic.witness = from.get<"witness">().value_or(0);
-    topic.now_ms = std::clamp<std::int64_t>(from.get<"nowMs">().value_or(-1), -1, kTimeMax);
+    topic.now_ms = std::clamp<std::int64_t>(from.get<"nowMs">().value_or(0), 0, kTimeMax);
     topic.writer_id = from.get<"writerId">().value_or(0);
     topic.turn = from.get<"turn">().value_or(-1);
     topic.commits = from.get<"commits">().value_or(0);

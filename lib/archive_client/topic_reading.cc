@@ -26,7 +26,7 @@ constexpr std::int64_t kReturnWaitMs = 600'000;
 
 /// Returns the time before which a run has no message. Its start alone may be from a clock that was ahead.
 std::int64_t start_ms(const RunFacts& run, std::int64_t now_ms) {
-    return std::min({run.began_ms, run.latest_ms, now_ms < 0 ? INT64_MAX : now_ms});
+    return std::min({run.began_ms, run.latest_ms, now_ms});
 }
 
 const char* why_missing(GapCause cause) {
@@ -328,7 +328,7 @@ bool TopicReading::must_wait(const RunFacts& run) const {
 }
 
 bool TopicReading::merges() const {
-    return !options_.is_live && link_.topic().now_ms >= 0 && !FULMAR_PLANTED(kRunsUnmerged);
+    return !options_.is_live && !FULMAR_PLANTED(kRunsUnmerged);
 }
 
 TopicReading::Step TopicReading::next_step() {
@@ -436,7 +436,7 @@ void TopicReading::start_next() {
     track.is_started = true;
     if (number >= next_run_) {
         next_run_ = number + 1;
-        witness_ = link_.topic().now_ms >= 0 ? run->witness() : 0;
+        witness_ = run->witness();
     }
     link_.ask_again(next_run_ < link_.topic().run_count && facts_of(next_run_) == nullptr);
     is_settled_ = false;

@@ -76,11 +76,6 @@ void ClaimReport::ask(std::int64_t position) {
 void ClaimReport::take_end(const cluster_client::VisitResult& result, Instant now) {
     if (const auto end = sbe::Decoder<cluster::EndConfirmed>::decode(result.bytes)) {
         confirmed_end_ = end->get<"position">();
-    } else if (result.fault == cluster::VisitFault::kUnknown) {
-        confirmed_end_ = 0;
-        if (parts_.options.on_notice) {
-            parts_.options.on_notice(std::string(cluster::kEndUnconfirmed));
-        }
     } else {
         answered_at_ = now;
         trouble_ = error_of(result);

@@ -1,9 +1,9 @@
 #include "backup/manifest.h"
 
 #include <algorithm>
-#include <charconv>
 
 #include "base/hex.h"
+#include "base/parse.h"
 
 namespace fulmar::backup {
 namespace {
@@ -47,10 +47,8 @@ std::string manifest_name(std::uint64_t number) {
 }
 
 std::optional<std::uint64_t> manifest_number(std::string_view name) {
-    std::uint64_t number = 0;
-    if (name.starts_with(kManifestPrefix)) {
-        std::from_chars(name.data() + kManifestPrefix.size(), name.data() + name.size(), number);
-    }
+    std::string_view digits = name.substr(std::min(kManifestPrefix.size(), name.size()));
+    const std::uint64_t number = base::take_number<std::uint64_t>(digits).value_or(0);
     return number != 0 && name == manifest_name(number) ? std::optional(number) : std::nullopt;
 }
 

@@ -1,13 +1,13 @@
 // A manifest as JSON. One description of the keys serves both directions: each describe() function is called
 // with a KeyWriter to encode and with a KeyReader to decode.
 #include <array>
-#include <charconv>
 #include <nlohmann/json.hpp>
 #include <type_traits>
 #include <utility>
 
 #include "backup/manifest.h"
 #include "base/hex.h"
+#include "base/parse.h"
 #include "base/utc_text.h"
 
 namespace fulmar::backup {
@@ -127,10 +127,7 @@ class KeyReader {
         return found.is_string() ? found.get_ref<const std::string&>() : std::string_view();
     }
     static std::optional<std::uint64_t> parse_bits(std::string_view digits) {
-        std::uint64_t bits = 0;
-        const char* end = digits.data() + digits.size();
-        const bool is_whole = digits.size() == 16 && std::from_chars(digits.data(), end, bits, 16).ptr == end;
-        return is_whole ? std::optional(bits) : std::nullopt;
+        return digits.size() == 16 ? base::parse<std::uint64_t>(digits, 16) : std::nullopt;
     }
     template <class T>
     void take(const char* key, const std::optional<T>& parsed, T& value) {

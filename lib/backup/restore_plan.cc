@@ -273,7 +273,7 @@ class RestorePlanner {
         if (source.kind == sequencer::SourceKind::kGroup && plan_.begin.position > 0 &&
             claims_.find(source.name) == nullptr && !claims_.is_retired(source.name)) {
             plan_.warnings.push_back(
-                "'" + source.name + "' has only had replicas of an older build, so the backup " +
+                "'" + source.name + "' has never registered with the members, so the backup " +
                 "has no snapshot of it, and it needs the log from index 1" + advice_for(source.name, {}));
         }
     }

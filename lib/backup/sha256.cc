@@ -1,6 +1,6 @@
 #include "backup/sha256.h"
 
-#include <charconv>
+#include "base/parse.h"
 
 namespace fulmar::backup {
 
@@ -38,9 +38,8 @@ std::optional<Hash> parse_hash(std::string_view text) {
         return std::nullopt;
     }
     for (std::size_t at = 0; at < hash.size(); ++at) {
-        const char* digits = text.data() + 2 * at;
         unsigned char value = 0;
-        if (std::from_chars(digits, digits + 2, value, 16).ptr != digits + 2) {
+        if (!base::parse_into(text.substr(2 * at, 2), value, 16)) {
             return std::nullopt;
         }
         hash[at] = std::byte{value};

@@ -3,7 +3,6 @@
 /// threads: pure functions.
 #pragma once
 
-#include <cstddef>
 #include <string>
 #include <string_view>
 
@@ -11,19 +10,17 @@
 
 namespace fulmar::base {
 
-struct TextMark {
-    std::string_view encoding;  ///< as iconv calls it; empty: the bytes do not tell
-    std::size_t length = 0;     ///< of the mark, which is no part of the text
-};
+inline constexpr std::string_view kUtf8Mark = "\xEF\xBB\xBF";
 
-/// By the byte-order mark, or by the zeros beside a first character of ASCII.
-[[nodiscard]] TextMark find_text_mark(std::string_view bytes);
+[[nodiscard]] inline bool has_utf16_mark(std::string_view bytes) {
+    return bytes.starts_with("\xFF\xFE") || bytes.starts_with("\xFE\xFF");
+}
 
 /// errors: kGeneric, an encoding that the system does not know, or the byte that is no character of it.
 [[nodiscard]] Result<std::string> convert_to_utf8(std::string_view bytes, std::string_view encoding);
 
 /// The text in UTF-8 without a mark. Bytes that are marked as nothing stay as they are.
-/// errors: as convert_to_utf8.
+/// errors: as convert_to_utf8, or the text has a zero, as UTF-32 and unmarked UTF-16 do.
 [[nodiscard]] Result<std::string> marked_to_utf8(std::string_view bytes);
 
 }  // namespace fulmar::base

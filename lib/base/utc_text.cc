@@ -1,28 +1,13 @@
 #include "base/utc_text.h"
 
 #include <array>
+#include <chrono>
 #include <cstdio>
 
 namespace fulmar::base {
 namespace {
 
 constexpr std::int64_t kNanosPerSecond = 1'000'000'000;
-constexpr std::int64_t kSecondsPerDay = 86'400;
-
-bool is_leap_year(int year) {
-    return year % 4 == 0 && (year % 100 != 0 || year % 400 == 0);
-}
-
-int days_in_month(int year, int month) {
-    constexpr std::array<int, 12> kDays{31, 28, 31, 30, 31, 30, 31, 31, 30, 31, 30, 31};
-    return kDays[static_cast<std::size_t>(month - 1)] + (month == 2 && is_leap_year(year) ? 1 : 0);
-}
-
-/// Counts from 1970 to the first day of a positive year.
-std::int64_t days_before_year(int year) {
-    const auto leap_days = [](int until) { return until / 4 - until / 100 + until / 400; };
-    return std::int64_t{365} * (year - 1970) + leap_days(year - 1) - leap_days(1969);
-}
 
 /// Takes the fields of a time from the front of a text.
 class TimeFields {
@@ -84,22 +69,16 @@ class TimeFields {
 }  // namespace
 
 std::string utc_text(std::int64_t time_ns) {
-    const std::int64_t nanos = (time_ns % kNanosPerSecond + kNanosPerSecond) % kNanosPerSecond;
-    const std::int64_t seconds = time_ns / kNanosPerSecond - (time_ns % kNanosPerSecond < 0 ? 1 : 0);
-    const auto of_day = static_cast<int>((seconds % kSecondsPerDay + kSecondsPerDay) % kSecondsPerDay);
-    const std::int64_t days = (seconds - of_day) / kSecondsPerDay;
-    int year = 1971 + static_cast<int>(days / 365);
-    while (days_before_year(year) > days) {
-        --year;
-    }
-    auto day = static_cast<int>(days - days_before_year(year));
-    int month = 1;
-    for (; day >= days_in_month(year, month); ++month) {
-        day -= days_in_month(year, month);
-    }
+    // A count of nanoseconds could overflow at the start of its first day.
+    const std::chrono::sys_seconds time(
+        std::chrono::floor<std::chrono::seconds>(std::chrono::nanoseconds(time_ns)));
+    const auto day = std::chrono::floor<std::chrono::days>(time);
+    const std::chrono::year_month_day date(day);
+    const auto of_day = static_cast<int>((time - day).count());
     std::array<char, 96> text{};
-    std::snprintf(text.data(), text.size(), "%04d-%02d-%02dT%02d:%02d:%02d.%09dZ", year, month, day + 1,
-        of_day / 3600, of_day / 60 % 60, of_day % 60, static_cast<int>(nanos));
+    std::snprintf(text.data(), text.size(), "%04d-%02u-%02uT%02d:%02d:%02d.%09dZ", int{date.year()},
+        unsigned{date.month()}, unsigned{date.day()}, of_day / 3600, of_day / 60 % 60, of_day % 60,
+        static_cast<int>((time_ns % kNanosPerSecond + kNanosPerSecond) % kNanosPerSecond));
     return text.data();
 }
 
@@ -109,11 +88,8 @@ std::optional<std::int64_t> parse_utc(std::string_view text) {
     fields.expect("-");
     const int month = fields.number(2, 1, 12);
     fields.expect("-");
-    std::int64_t days = days_before_year(year) + fields.number(2, 1, days_in_month(year, month)) - 1;
-    for (int before = 1; before < month; ++before) {
-        days += days_in_month(year, before);
-    }
-    std::int64_t seconds = days * kSecondsPerDay;
+    const auto date = std::chrono::year(year) / month / fields.number(2, 1, 31);
+    std::int64_t seconds = std::chrono::sys_seconds(std::chrono::sys_days(date)).time_since_epoch().count();
     std::int64_t nanos = 0;
     if (fields.skip("Tt ")) {
         seconds += std::int64_t{3600} * fields.number(2, 0, 23);
@@ -125,7 +101,8 @@ std::optional<std::int64_t> parse_utc(std::string_view text) {
         }
         seconds -= fields.zone_s();
     }
-    return fields.has_ended_well() ? std::optional(seconds * kNanosPerSecond + nanos) : std::nullopt;
+    return date.ok() && fields.has_ended_well() ? std::optional(seconds * kNanosPerSecond + nanos)
+                                                : std::nullopt;
 }
 
 }  // namespace fulmar::base

@@ -8,9 +8,7 @@
 namespace fulmar::cluster {
 
 struct CallSchema : sbe::Schema<"fulmar.cluster.calls", 7175, 1,
-                        sbe::Description<"How members find out that there are two clusters.">> {
-    static constexpr ProtocolVersion kProtocol = ProtocolVersion::kCalls;
-};
+                        sbe::Description<"How members find out that there are two clusters.">> {};
 
 /// Tells a member that has gone silent which cluster it belongs to. That member may have restarted with an
 /// empty directory, and would otherwise create a second cluster. A MAC follows the message.

@@ -36,7 +36,6 @@ using CatchupMessages =
 /// A layer that keeps files of its own uses the template ids from 10 on.
 struct FilesSchema : sbe::Schema<"fulmar.cluster.files", 7118, 1,
                          sbe::Description<"What members say to each other about the files that they keep.">> {
-    static constexpr ProtocolVersion kProtocol = ProtocolVersion::kHistory;
 };
 
 /// Leader to everybody, at intervals: a member that cannot go on with its own log begins with my snapshot of

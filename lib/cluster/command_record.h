@@ -37,7 +37,7 @@ struct CommandRecord {
 /// Makes one word of a user's text. All but letters, digits and `._-` becomes %XX.
 [[nodiscard]] std::string record_word(std::string_view text);
 
-/// A tool appends this to a command that it gives through a member's directory. Older members ignore it.
+/// A tool appends this to a command that it gives through a member's directory.
 [[nodiscard]] std::vector<std::byte> encode_claimed_author(std::string_view user, std::string_view host);
 /// A member appends this to a command that an admin has given over the network.
 [[nodiscard]] std::vector<std::byte> encode_login_author(std::span<const std::byte> principal);

@@ -1,6 +1,5 @@
 /// The messages by which members detect differences that should not exist: in their configured addresses, in
-/// the services that they run, and in those services' state. The consensus does not depend on these messages,
-/// and older builds are not sent them (ProtocolVersion).
+/// the services that they run, and in those services' state. The consensus does not depend on these messages.
 /// threads: plain values, with no shared state.
 #pragma once
 
@@ -9,9 +8,7 @@
 namespace fulmar::cluster {
 
 struct ComparisonSchema : sbe::Schema<"fulmar.cluster.comparison", 7105, 1,
-                              sbe::Description<"What members of a cluster compare.">> {
-    static constexpr ProtocolVersion kProtocol = ProtocolVersion::kComparison;
-};
+                              sbe::Description<"What members of a cluster compare.">> {};
 
 /// The longest text in these messages. A longer one is truncated before it is sent.
 /// units: bytes

@@ -47,9 +47,7 @@ using ConsensusMessages = sbe::Messages<VoteRequestMessage, VoteReplyMessage, He
     MatchRequestMessage, MatchReplyMessage, TimeoutNowMessage>;
 
 struct PledgingSchema : sbe::Schema<"fulmar.cluster.pledging", 7160, 1,
-                            sbe::Description<"A leader lets followers commit by themselves.">> {
-    static constexpr ProtocolVersion kProtocol = ProtocolVersion::kFast;
-};
+                            sbe::Description<"A leader lets followers commit by themselves.">> {};
 
 /// It takes the place of a Heartbeat whose `pledged` is not 0.
 struct PledgingHeartbeatMessage

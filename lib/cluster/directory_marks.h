@@ -1,6 +1,6 @@
 /// The marks in a member's directory, and the steps that move its old copy (lib/decisions/0154).
 ///
-/// A mark is an empty file, so it comes and goes in one step. Older builds ignore all of them.
+/// A mark is an empty file, so it comes and goes in one step.
 ///
 ///   old-copy-POSITION.mark      The folder old-copy has a log that is usable up to there.
 ///   takeover-TERM-MEMBER.mark   The member follows no leader of the history that has this term.

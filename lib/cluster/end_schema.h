@@ -4,7 +4,6 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <string_view>
 #include <vector>
 
 #include "cluster/visit_schema.h"
@@ -22,9 +21,5 @@ struct EndConfirmed : sbe::Message<VisitSchema, "EndConfirmed", 21, sbe::Field<"
 [[nodiscard]] inline std::vector<std::byte> end_request() {
     return encode_visit<ConfirmEnd>([](auto&) {}, sbe::encoded_length<ConfirmEnd>);
 }
-
-/// The warning that a reader prints if the leader does not support ConfirmEnd.
-inline constexpr std::string_view kEndUnconfirmed =
-    "members of an older version cannot confirm where the log ends, so there may be later messages: upgrade them";
 
 }  // namespace fulmar::cluster

@@ -20,13 +20,15 @@ namespace fulmar::cluster {
 enum class Level : std::uint16_t {
     kFirst = 1,     ///< the entries of the first releases
     kHistory = 2,   ///< and histories, claims, and applications' snapshots
-    kFast = 3,      ///< and the members may commit and store in ways that older builds do not expect
+    kFast = 3,      ///< and the members may commit and store in ways that the first releases did not
     kRepair = 4,    ///< and the ways out of an application's bugs, and the authors of commands
     kInbox = 5,     ///< and every member serves gateways' inboxes, and knows the role of tenants
     kLimits = 6,    ///< and operators' limits on gateways
     kCautions = 7,  ///< and the builds that are halted, and the hand-overs that are doubted
 };
 
+/// A leader raises an older log to this level before it serves (lib/decisions/0047).
+inline constexpr Level kOldestServedLevel = Level::kLimits;
 inline constexpr Level kNewestLevel = Level::kCautions;
 
 /// A random number. It is zero at Level::kFirst, where a history has no identity.
@@ -69,6 +71,7 @@ struct History {
     Level level = Level::kFirst;
     std::vector<Branch> branches;  ///< The oldest comes first, and the last one is the present history.
 
+    [[nodiscard]] bool has_cautions() const { return level >= Level::kCautions; }
     [[nodiscard]] HistoryId id() const { return branches.empty() ? HistoryId{} : branches.back().id; }
 
     /// Returns the position up to which the log equals that of history `other`. It is INT64_MAX if nothing of

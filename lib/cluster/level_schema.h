@@ -1,5 +1,4 @@
-/// Members tell each other which levels they support, and which history their logs belong to. Older builds
-/// are not sent this message (ProtocolVersion).
+/// Members tell each other which levels they support, and which history their logs belong to.
 /// threads: plain values, with no shared state.
 #pragma once
 
@@ -8,9 +7,7 @@
 namespace fulmar::cluster {
 
 struct LevelSchema : sbe::Schema<"fulmar.cluster.levels", 7114, 2,
-                         sbe::Description<"The levels and histories of a cluster's members.">> {
-    static constexpr ProtocolVersion kProtocol = ProtocolVersion::kHistory;
-};
+                         sbe::Description<"The levels and histories of a cluster's members.">> {};
 
 /// A member sends this when a session begins, and then several times a second.
 /// newestLevel: the highest level that the sender's build supports.

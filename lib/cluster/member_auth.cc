@@ -16,12 +16,16 @@ namespace {
 /// How often at most whoever sends in a session that is not known is told so: it need not be who it says.
 constexpr Duration kNotKnownInterval = milliseconds(1);
 
-/// A challenge's number begins with the version that its receiver reads. The first builds count from 1, and
-/// nobody grants 2^48 sessions in one life.
+/// A challenge's number begins with the version that its receiver reads. Nobody grants 2^48 sessions in one
+/// life.
 constexpr int kProtocolShift = 48;
 
 std::uint64_t first_number(ProtocolVersion protocol) {
     return std::uint64_t{static_cast<std::uint16_t>(protocol)} << kProtocolShift | 1;
+}
+
+ProtocolVersion protocol_in(std::uint64_t number) {
+    return static_cast<ProtocolVersion>(number >> kProtocolShift);
 }
 
 /// A key for one purpose between two members.
@@ -44,8 +48,7 @@ bool is_signed(const Key& key, std::span<const std::byte> datagram) {
     return key.is_signed(vouched_for(datagram), datagram.last<kMacBytes>());
 }
 
-bool is_signed(
-    const std::variant<MacKey, ShortMacKey, SessionTag>& key, std::span<const std::byte> datagram) {
+bool is_signed(const std::variant<ShortMacKey, SessionTag>& key, std::span<const std::byte> datagram) {
     return std::visit([datagram](const auto& chosen) { return is_signed(chosen, datagram); }, key);
 }
 
@@ -57,19 +60,16 @@ MemberAuth::Keys MemberAuth::keys_of(const Secret& key, const Direction& directi
 }
 
 MemberAuth::SessionKey MemberAuth::session_key(
-    const Keys& keys, std::uint64_t session, const Challenge& challenge, ProtocolVersion protocol) const {
+    const Keys& keys, std::uint64_t session, const Challenge& challenge) {
     std::array<std::byte, 26> text{};
     base::store_le(text.data(), 0, session);
     base::store_le(text.data(), 8, challenge.life);
     base::store_le(text.data(), 16, challenge.number);
     // The kinds of key come from texts of different lengths, so none tells anything about another.
-    if (keys.root == Secret{} && protocol >= ProtocolVersion::kFast) {
+    if (keys.root == Secret{}) {
         return SessionTag(keys.sessions.sign(text));
     }
-    if (protocol >= ProtocolVersion::kShortMac) {
-        return ShortMacKey(keys.sessions.sign(std::span(text).first<25>()));
-    }
-    return MacKey(keys.sessions.sign(std::span(text).first<24>()));
+    return ShortMacKey(keys.sessions.sign(std::span(text).first<25>()));
 }
 
 MemberAuth::MemberAuth(const Options& options, Instant now)
@@ -113,11 +113,7 @@ void MemberAuth::ask() {
 }
 
 ProtocolVersion MemberAuth::protocol() const {
-    return sending_ ? common_protocol(sending_->challenge) : ProtocolVersion::kFirst;
-}
-
-ProtocolVersion MemberAuth::common_protocol(const Challenge& challenge) const {
-    return std::min(protocol_, static_cast<ProtocolVersion>(challenge.number >> kProtocolShift));
+    return sending_ ? std::min(protocol_, protocol_in(sending_->challenge.number)) : ProtocolVersion::kNone;
 }
 
 std::optional<raft::MemberId> MemberAuth::claimed_sender(std::span<const std::byte> datagram) {
@@ -221,15 +217,11 @@ bool MemberAuth::is_handshake_signed(std::span<const std::byte> datagram) const 
 
 bool MemberAuth::take_up(std::uint64_t session, std::span<const std::byte> datagram) {
     for (const Keys& keys : in_keys_) {
-        for (const ProtocolVersion protocol :
-            {protocol_, std::min(protocol_, ProtocolVersion::kShortMac), ProtocolVersion::kFirst}) {
-            const SessionKey key = session_key(keys, session, challenge_, protocol);
-            if (is_signed(key, datagram)) {
-                receiving_.emplace(Receiving{session, key, {}, keys.root});
-                // Never this one again: what was sealed with it in another session cannot come back.
-                ++challenge_.number;
-                return true;
-            }
+        if (const SessionKey key = session_key(keys, session, challenge_); is_signed(key, datagram)) {
+            receiving_.emplace(Receiving{session, key, {}, keys.root});
+            // Never this one again: what was sealed with it in another session cannot come back.
+            ++challenge_.number;
+            return true;
         }
     }
     return false;
@@ -237,6 +229,9 @@ bool MemberAuth::take_up(std::uint64_t session, std::span<const std::byte> datag
 
 Opened MemberAuth::on(const sbe::Decoder<SealedHeader>& header, std::span<const std::byte> datagram) {
     const std::uint64_t session = header.get<"session">();
+    if (is_other_outdated_) {
+        return {AuthVerdict::kUnknownSession};
+    }
     if (receiving_ && receiving_->session == session) {
         if (!is_signed(receiving_->key, datagram)) {
             return {AuthVerdict::kForged};
@@ -274,9 +269,12 @@ Opened MemberAuth::on(const sbe::Decoder<SessionChallenge>& message, std::span<c
     const auto challenge = message.get<"challenge">();
     const Challenge theirs{challenge.get<"life">(), challenge.get<"number">()};
     if (asked_ == session) {
-        asked_.reset();
-        sending_.emplace(
-            Sending{session, theirs, session_key(out_keys_, session, theirs, common_protocol(theirs))});
+        sending_.reset();
+        is_other_outdated_ = protocol_in(theirs.number) < kOldestProtocol;
+        if (!is_other_outdated_) {
+            asked_.reset();
+            sending_.emplace(Sending{session, theirs, session_key(out_keys_, session, theirs)});
+        }
     } else if (sending_ && sending_->session == session && sending_->challenge != theirs) {
         ask();
     }

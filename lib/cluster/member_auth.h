@@ -14,13 +14,11 @@
 /// is not understood gets a challenge instead of an answer, and asks again. So there is nothing for an
 /// operator to do, and the messages between are lost as if by the network.
 ///
-/// A challenge also tells which version of the protocol its receiver reads, in bits of the number that the
-/// first builds compare and never interpret. So a sender knows for each session what it may say in it, also
-/// when the other side comes back as an older build. From ProtocolVersion::kShortMac on, a sender seals with
-/// SipHash instead of HMAC. The receiver tries each kind on a session's first message, and keeps the one that
-/// fits.
+/// A challenge also tells which version of the protocol its receiver reads. So a sender knows for each
+/// session what it may say in it, also when the other side comes back as another release. Sessions use
+/// SipHash.
 ///
-/// A key of zeros is no key. From ProtocolVersion::kFast on, two members without one put a SessionTag in
+/// A key of zeros is no key. Two members without one put a SessionTag in
 /// place of the MAC. The handshake always has a MAC, so a challenge that a member without a key accepts says
 /// that the other has none either. A member with a key neither sends nor accepts a tag, whatever it is told.
 ///
@@ -101,8 +99,10 @@ class MemberAuth {
     [[nodiscard]] bool is_asking() const { return asked_.has_value(); }
     /// Of the session to send in; 0 while there is none.
     [[nodiscard]] std::uint64_t session() const { return sending_ ? sending_->session : 0; }
-    /// The latest version that both sides know. Where there is no session: the first.
+    /// The latest version that both sides know, or kNone while there is no session.
     [[nodiscard]] ProtocolVersion protocol() const;
+    /// Whether the other side's last challenge was below kOldestProtocol. Nothing passes then.
+    [[nodiscard]] bool is_other_outdated() const { return is_other_outdated_; }
     /// Closes a datagram around a message of `length` that lies kSealFront bytes into the buffer. Its whole
     /// length; 0 while there is no session.
     [[nodiscard]] std::size_t seal(std::span<std::byte> buffer, std::size_t length);
@@ -121,7 +121,7 @@ class MemberAuth {
         std::uint64_t number = 0;
         bool operator==(const Challenge&) const = default;
     };
-    using SessionKey = std::variant<MacKey, ShortMacKey, SessionTag>;
+    using SessionKey = std::variant<ShortMacKey, SessionTag>;
     struct Sending {
         std::uint64_t session = 0;
         Challenge challenge;
@@ -141,10 +141,8 @@ class MemberAuth {
     };
 
     [[nodiscard]] static Keys keys_of(const Secret& key, const Direction& direction);
-    [[nodiscard]] SessionKey session_key(
-        const Keys& keys, std::uint64_t session, const Challenge& challenge, ProtocolVersion protocol) const;
-    /// The latest version that this member and the author of the challenge know.
-    [[nodiscard]] ProtocolVersion common_protocol(const Challenge& challenge) const;
+    [[nodiscard]] static SessionKey session_key(
+        const Keys& keys, std::uint64_t session, const Challenge& challenge);
     [[nodiscard]] bool is_handshake_signed(std::span<const std::byte> datagram) const;
     /// Takes the session up if the datagram is sealed for the present challenge.
     [[nodiscard]] bool take_up(std::uint64_t session, std::span<const std::byte> datagram);
@@ -172,6 +170,7 @@ class MemberAuth {
     std::optional<Sending> sending_;
     std::optional<std::uint64_t> asked_;  // the session, until it is granted
     Instant ask_due_;
+    bool is_other_outdated_ = false;
 
     // Receiving.
     std::optional<Receiving> receiving_;

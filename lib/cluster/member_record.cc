@@ -1,9 +1,9 @@
 #include "cluster/member_record.h"
 
 #include <algorithm>
-#include <charconv>
 
 #include "base/assert.h"
+#include "base/parse.h"
 #include "cluster/member_record_schema.h"
 #include "fulmar/sbe/decoder.h"
 #include "fulmar/sbe/encoder.h"
@@ -17,10 +17,7 @@ constexpr int kMemberPortMax = 65'535 - 4;
 
 /// Returns 0 if the address does not end in a number.
 int address_port(std::string_view address) {
-    const std::string_view digits = address.substr(address.rfind(':') + 1);
-    int port = 0;
-    const char* const end = digits.data() + digits.size();
-    return std::from_chars(digits.data(), end, port).ptr == end ? port : 0;
+    return base::parse<int>(address.substr(address.rfind(':') + 1)).value_or(0);
 }
 
 }  // namespace

@@ -14,9 +14,7 @@
 namespace fulmar::cluster {
 
 struct SeatSchema : sbe::Schema<"fulmar.cluster.seats", 7140, 1,
-                        sbe::Description<"The addresses and parts of a cluster's members.">> {
-    static constexpr ProtocolVersion kProtocol = ProtocolVersion::kFast;
-};
+                        sbe::Description<"The addresses and parts of a cluster's members.">> {};
 
 /// The log entry that holds a member record. MemberRecord (member_record.h) explains the fields.
 struct MemberSeat : sbe::Message<SeatSchema, "MemberSeat", 1, sbe::Field<"term", 1, std::int64_t>,

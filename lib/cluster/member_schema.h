@@ -10,31 +10,19 @@
 
 namespace fulmar::cluster {
 
-/// Versions of the protocol between members. Each member tells the others which one it reads (member_auth.h),
-/// and nobody sends it a message of a later one, so that members of two builds can be in one cluster.
-///
-/// The messages of a version never change. What a newer build has to say besides is a message of a new
-/// schema, which names the version that has brought it.
-enum class ProtocolVersion : std::uint16_t {
-    kFirst = 0,       ///< consensus, catch-up and snapshots
-    kComparison = 1,  ///< and what members compare (comparison_schema.h)
-    kShortMac = 2,    ///< and sessions that are sealed with SipHash (member_auth.h)
-    kVitals = 3,      ///< and their clocks and standing (vitals_schema.h)
-    kHistory = 4,     ///< and their levels and histories (level_schema.h), and a layer's messages
-    kFast = 5,        ///< and a leader's successor, heartbeats that pledge, and no MAC without a key
-    kSettings = 6,    ///< and the settings that must agree (settings_schema.h)
-    kCalls = 7,       ///< and calls to members that do not answer (call_schema.h)
-    kLinks = 8,       ///< and the state of their drivers' links (vitals_schema.h)
-    kView = 9,        ///< and the leader's view of the service (view_schema.h)
-    kSilences = 10,   ///< and the clients that are silent (silence_schema.h)
-};
-/// Of this build.
-inline constexpr ProtocolVersion kOwnProtocol = ProtocolVersion::kSilences;
+/// The versions of the protocol between members, one for each release. Each member tells the others which one
+/// it reads (member_auth.h).
+enum class ProtocolVersion : std::uint16_t { kNone = 0, kRelease05 = 10, kRelease06 = 11 };
+/// A member opens no session with an older one.
+inline constexpr ProtocolVersion kOldestProtocol = ProtocolVersion::kRelease05;
+inline constexpr ProtocolVersion kOwnProtocol = ProtocolVersion::kRelease06;
+
+/// A message that is new in this release specializes this, and is then not sent to members of the last one.
+template <class M>
+inline constexpr ProtocolVersion kProtocolOf = kOldestProtocol;
 
 struct MemberSchema : sbe::Schema<"fulmar.cluster.members", 7100, 1,
-                          sbe::Description<"What members of a cluster say to each other.">> {
-    static constexpr ProtocolVersion kProtocol = ProtocolVersion::kFirst;
-};
+                          sbe::Description<"What members of a cluster say to each other.">> {};
 
 /// Who speaks to whom, in which cluster.
 struct Direction {

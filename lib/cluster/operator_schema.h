@@ -86,7 +86,7 @@ using PeerGroup = sbe::Group<"peers", 37, sbe::Since<5>, sbe::Field<"id", 38, st
 /// the latest version that it shares with a member. differences: where members differ and should not, a line
 /// each. The fields of version 5 are those of MemberHealth, with times in nanoseconds. snapshotAge is -1 if
 /// it is not known. whyNotReady is empty if the member is ready. directory is that of its media driver.
-/// layerTrouble has the troubles that a tool of version 6 cannot judge itself.
+/// layerTrouble is empty.
 ///
 /// Version 6 adds the level and the present Branch (history.h). upgradeObstacles says which members an
 /// upgrade waits for. backups is a run of BackupReached messages, and `clusterTime` is to be compared with
@@ -144,8 +144,8 @@ struct StatusAnswer
 
 /// Asks for STATUS, SEQUENCER or STANDBYS over the network, and fits into one frame. The member answers to
 /// `endpoint`, which is `host:port`. Each request logs in. challengeId: the LoginChallenge that the
-/// credentials answer, or 0. It may also carry a command, which older members refuse. A SeatWanted then
-/// follows it as it follows an OperatorRequest. A tool never sends a command again that may have arrived.
+/// credentials answer, or 0. It may also carry a command. A SeatWanted then follows it as it follows an
+/// OperatorRequest. A tool never sends a command again that may have arrived.
 struct RemoteRequest
     : sbe::Message<OperatorSchema, "RemoteRequest", 6, sbe::Field<"correlationId", 1, std::int64_t>,
           sbe::Field<"challengeId", 2, std::int64_t>, sbe::Field<"memberId", 3, std::int32_t>,

@@ -1,7 +1,7 @@
 /// The messages that keep a member from rejoining with its old disk after a recovery.
 ///
 /// A recovery lets a cluster continue after it has lost a quorum of its disks. It gives up the missing disks
-/// for good (raft/given_up_disks.h). Older builds are not sent these messages (ProtocolVersion).
+/// for good (raft/given_up_disks.h).
 /// threads: plain values, with no shared state.
 #pragma once
 
@@ -10,9 +10,7 @@
 namespace fulmar::cluster {
 
 struct RecoverySchema : sbe::Schema<"fulmar.cluster.recovery", 7106, 1,
-                            sbe::Description<"What members say of disks that were given up.">> {
-    static constexpr ProtocolVersion kProtocol = ProtocolVersion::kComparison;
-};
+                            sbe::Description<"What members say of disks that were given up.">> {};
 
 /// The id of the sender's disk. This is the first message in each session.
 struct OwnDisk : sbe::Message<RecoverySchema, "OwnDisk", 1, ClusterIdField, FromField, ToField,

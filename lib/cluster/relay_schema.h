@@ -1,5 +1,4 @@
-/// How a member passes an operator's command on to its leader, and gets the answer. Older builds are not sent
-/// these messages (ProtocolVersion).
+/// How a member passes an operator's command on to its leader, and gets the answer.
 /// threads: plain values, with no shared state.
 #pragma once
 
@@ -9,7 +8,6 @@ namespace fulmar::cluster {
 
 struct RelaySchema
     : sbe::Schema<"fulmar.cluster.relay", 7110, 1, sbe::Description<"Operators' commands between members.">> {
-    static constexpr ProtocolVersion kProtocol = ProtocolVersion::kVitals;
 };
 
 /// Forwards a command to the leader. The receiver does not forward it again.

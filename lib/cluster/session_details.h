@@ -1,5 +1,5 @@
-/// What our members write into the `detail` of Aeron's SessionEvent for programs to read. Stock clients and
-/// those of earlier builds take it as plain text.
+/// What our members write into the `detail` of Aeron's SessionEvent for programs to read. Stock clients take
+/// it as plain text.
 /// threads: values.
 #pragma once
 

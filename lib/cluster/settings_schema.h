@@ -1,4 +1,4 @@
-/// Members tell each other the settings that must agree. Older builds are not sent this (ProtocolVersion).
+/// Members tell each other the settings that must agree.
 /// threads: plain values, with no shared state.
 #pragma once
 
@@ -10,9 +10,7 @@
 namespace fulmar::cluster {
 
 struct SettingsSchema : sbe::Schema<"fulmar.cluster.settings", 7141, 4,
-                            sbe::Description<"The settings that a cluster's members share.">> {
-    static constexpr ProtocolVersion kProtocol = ProtocolVersion::kSettings;
-};
+                            sbe::Description<"The settings that a cluster's members share.">> {};
 
 /// The sender's settings, such as the log's term length and MTU. The recipient compares them with its own.
 /// durability: when an entry counts as stored (a raft::Durability).

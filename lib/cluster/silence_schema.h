@@ -8,9 +8,7 @@
 namespace fulmar::cluster {
 
 struct SilenceSchema : sbe::Schema<"fulmar.cluster.silence", 7180, 1,
-                           sbe::Description<"The clients from which a cluster's leader hears nothing.">> {
-    static constexpr ProtocolVersion kProtocol = ProtocolVersion::kSilences;
-};
+                           sbe::Description<"The clients from which a cluster's leader hears nothing.">> {};
 
 /// A long list takes several messages.
 /// first: the place of this message's first client in the list. 0 begins a new list.

@@ -1,12 +1,12 @@
 #include "cluster/snapshot_file.h"
 
 #include <array>
-#include <charconv>
 #include <vector>
 
 #include "archive/checksum.h"
 #include "base/assert.h"
 #include "base/bytes.h"
+#include "base/parse.h"
 #include "cluster/membership_message.h"
 
 namespace fulmar::cluster {
@@ -26,13 +26,8 @@ constexpr std::string_view kSetAsideSuffix = ".unreadable";
 
 /// The number at the front of `text`, which is moved behind it.
 std::optional<std::int64_t> take_number(std::string_view& text) {
-    std::int64_t number = 0;
-    const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
-    if (error != std::errc() || number < 0) {
-        return std::nullopt;
-    }
-    text.remove_prefix(static_cast<std::size_t>(end - text.data()));
-    return number;
+    const auto number = base::take_number<std::int64_t>(text);
+    return number >= 0 ? number : std::nullopt;
 }
 
 /// Of `state-<position><suffix>...`; `name` is left with what follows the suffix.

@@ -1,5 +1,5 @@
 /// A leader tells its followers which of them should start an election first if the leader fails. The
-/// consensus is safe without this message, and older builds are not sent it (ProtocolVersion).
+/// consensus is safe without this message.
 /// threads: plain values, with no shared state.
 #pragma once
 
@@ -9,7 +9,6 @@ namespace fulmar::cluster {
 
 struct SuccessorSchema : sbe::Schema<"fulmar.cluster.successor", 7161, 1,
                              sbe::Description<"The follower that a cluster's leader wants to succeed it.">> {
-    static constexpr ProtocolVersion kProtocol = ProtocolVersion::kFast;
 };
 
 /// The leader sends this when its choice changes, and then several times a second.

@@ -1,5 +1,4 @@
-/// The messages that give every member the leader's view of the service (lib/decisions/0143). Older builds
-/// are not sent those between members (ProtocolVersion).
+/// The messages that give every member the leader's view of the service (lib/decisions/0143).
 /// threads: plain values, with no shared state.
 #pragma once
 
@@ -13,11 +12,10 @@ namespace fulmar::cluster {
 // ---- between an operator's tool and a member
 
 /// It follows an OperatorRequest with a question. A follower then returns its leader's answer, or a transient
-/// OperatorAnswer if it gets none. An older member ignores this, and answers itself.
+/// OperatorAnswer if it gets none.
 struct ForLeader : sbe::Message<OperatorSchema, "ForLeader", 46> {};
 
-/// OperatorVerb::kStatus with this memberId asks for a MembersAnswer. An older member answers with its
-/// status.
+/// OperatorVerb::kStatus with this memberId asks for a MembersAnswer.
 inline constexpr std::int32_t kAskForMembers = -3;
 
 /// Describes the members of the membership. A text is empty, and a number 0, where it is not known.
@@ -34,9 +32,7 @@ struct MembersAnswer
 // ---- between members
 
 struct ViewSchema : sbe::Schema<"fulmar.cluster.view", 7179, 1,
-                        sbe::Description<"The leader's view of the service, and what it is made of.">> {
-    static constexpr ProtocolVersion kProtocol = ProtocolVersion::kView;
-};
+                        sbe::Description<"The leader's view of the service, and what it is made of.">> {};
 
 /// What only a follower knows about itself. It tells its leader regularly. The texts are those of a
 /// MembersAnswer, and `troubles` is encoded as in health/trouble_list.h.

@@ -53,7 +53,6 @@ enum class VisitFault : std::uint8_t {
     kOtherHistory = 6,  ///< The request names a history that is not the member's.
     kRefused = 7,       ///< The request is wrong or not allowed, and repeating it will not help.
     kUnreachable = 8,   ///< Set by the visitor itself: no member has answered in time.
-    kUnsupported = 9,   ///< Set by the visitor itself: the members' version does not support visits.
 };
 
 /// Encodes a request or an answer with `fill(encoder)`. The message must fit into `capacity` bytes.

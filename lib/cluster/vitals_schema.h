@@ -1,6 +1,5 @@
 /// Members ask each other for their wall clocks and their Standing: whether they are voters, learners,
-/// catching up, and so on. The consensus does not depend on these messages, and older builds are not sent
-/// them (ProtocolVersion).
+/// catching up, and so on. The consensus does not depend on these messages.
 /// threads: plain values, with no shared state.
 #pragma once
 
@@ -9,9 +8,7 @@
 namespace fulmar::cluster {
 
 struct VitalsSchema : sbe::Schema<"fulmar.cluster.vitals", 7109, 3,
-                          sbe::Description<"The clocks and the standing of a cluster's members.">> {
-    static constexpr ProtocolVersion kProtocol = ProtocolVersion::kVitals;
-};
+                          sbe::Description<"The clocks and the standing of a cluster's members.">> {};
 
 /// Asks a member for its clock and its standing.
 /// askedAt: the sender's monotonic clock. The answer repeats it, which gives the round trip.
@@ -36,9 +33,7 @@ struct VitalsAnswer
 using VitalsMessages = sbe::Messages<VitalsQuestion, VitalsAnswer>;
 
 struct LinkVitalsSchema : sbe::Schema<"fulmar.cluster.links", 7178, 1,
-                              sbe::Description<"The state of the links of a member's driver.">> {
-    static constexpr ProtocolVersion kProtocol = ProtocolVersion::kLinks;
-};
+                              sbe::Description<"The state of the links of a member's driver.">> {};
 
 /// The state of a member's sealed links. A member whose driver has a `secure-dir` sends this before each
 /// VitalsAnswer.

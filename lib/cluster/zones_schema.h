@@ -8,7 +8,7 @@
 
 namespace fulmar::cluster {
 
-/// OperatorVerb::kStatus with this memberId asks for the zones. An older member answers with its status.
+/// OperatorVerb::kStatus with this memberId asks for the zones.
 inline constexpr std::int32_t kAskForZones = -2;
 
 /// Only a leader lists zones. The fields are those of ZoneHealth, with -1 for what is not known. `lack` is

@@ -30,7 +30,7 @@ constexpr std::size_t kReasonMax = 1024;
 
 using Received = sbe::Messages<cluster::SessionEvent, cluster::Challenge>;
 
-/// Stock members and those of earlier builds do not say what their log takes.
+/// Stock members do not say what their log takes.
 std::size_t told_command_max(std::string_view detail) {
     const auto told = config::parse_int64(cluster::session_detail::command_max_in(detail));
     return told && *told > 0 ? static_cast<std::size_t>(*told) : SIZE_MAX;
@@ -387,7 +387,6 @@ ClusterError Handshake::timeout_error(std::string text) const {
                           "set egress_channel to an address of this machine, or check that the cluster "
                           "has a leader"
                         : "; does the cluster have a leader, and can it reach that address?");
-        text += caller_->tag() != 0 ? " Members of older versions cannot answer through NAT." : "";
     }
     if (was_redirected_) {
         text +=

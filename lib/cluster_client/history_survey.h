@@ -28,8 +28,7 @@ class HistorySurvey {
     /// uses.
     void on_notice(std::int32_t member, std::span<const std::byte> bytes,
         const std::vector<MemberEndpoint>& listed, Instant now);
-    /// The member has answered a greeting. An older build, or a cluster at level 1, sends no notice before
-    /// that.
+    /// The member has answered a greeting. A member without a history sends no notice before that.
     void on_greeted(std::int32_t member);
     /// The driver is making a sealed link, perhaps with an awaited member. That time does not count as
     /// silence.

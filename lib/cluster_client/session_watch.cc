@@ -55,9 +55,7 @@ void Session::watch(Instant now) {
         return end(EndReason::kTimedOut,
             {ClusterErrorCode::kNotConnected,
                 "the cluster was silent for " + std::to_string(silence.ns / 1'000'000) +
-                    " ms; does it have a leader that takes requests on " + init_.ingress->text() + "?" +
-                    (init_.caller->needs_calls() ? " Members of older versions cannot answer through NAT."
-                                                 : "")});
+                    " ms; does it have a leader that takes requests on " + init_.ingress->text() + "?"});
     }
     if (to_leader_ == nullptr || silence >= kSilence) {
         if (now >= ask_at_) {

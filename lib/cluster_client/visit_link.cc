@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "base/bytes.h"
-#include "client/shortage_state.h"
 
 namespace fulmar::cluster_client {
 namespace {
@@ -13,9 +12,6 @@ namespace {
 /// A stream to a running member has connected long before this.
 constexpr Duration kProbeAfter = milliseconds(100);
 constexpr Duration kConnectingMax = milliseconds(400);
-constexpr Duration kOldAfter = seconds(1);
-/// A longer time between two polls may be a pause of this machine, so it says no more about the member.
-constexpr Duration kObservedMax = milliseconds(250);
 constexpr std::int32_t kProbeTermLength = 64 * 1024;
 /// Room for the fields, the endpoint and the ticket of an envelope.
 constexpr std::size_t kVisitEnvelopeMax = 1024;
@@ -47,7 +43,6 @@ void VisitLink::poll(Instant now) {
         was_connected_ = true;
         connected_at_ = now;
         probe_.reset();
-        only_probe_for_ = {};
     } else {
         stream_->renew(*stream_->members().front(), now);
         probe(now);
@@ -63,7 +58,7 @@ void VisitLink::poll(Instant now) {
 }
 
 void VisitLink::probe(Instant now) {
-    if (probe_ == nullptr && now - connected_at_ < kProbeAfter) {
+    if (!was_connected_ || now - connected_at_ < kProbeAfter) {
         return;
     }
     if (probe_ == nullptr) {
@@ -73,29 +68,20 @@ void VisitLink::probe(Instant now) {
     IngressMember& ingress = *probe_->members().front();
     if (!ingress.is_connected()) {
         probe_->renew(ingress, now);
-        only_probe_for_ = {};
-    } else if (was_connected_) {
+    } else {
         stream_.reset();  // The member may have given the old stream up for good, so only a new one counts.
-    } else if (stream_->members().front()->publication != nullptr &&
-               client::peers_lack_of_space(sender_.client.counters()).empty()) {
-        // Otherwise a driver may have space only for the probe, which is the smaller stream.
-        only_probe_for_ = only_probe_for_ + std::min(now - polled_at_, kObservedMax);
+        probe_.reset();
     }
 }
 
 void VisitLink::close() {
     stream_.reset();
     probe_.reset();
-    only_probe_for_ = {};
     is_connected_ = is_silent_ = is_logging_in_ = false;
 }
 
 bool VisitLink::is_connecting(Instant now) const {
-    return !is_connected_ && !is_old() && (now - opened_at_ < kConnectingMax || only_probe_for_ > Duration{});
-}
-
-bool VisitLink::is_old() const {
-    return only_probe_for_ > kOldAfter;
+    return !is_connected_ && now - opened_at_ < kConnectingMax;
 }
 
 std::int64_t VisitLink::wire_id(std::int64_t number) const {
@@ -169,9 +155,6 @@ std::string VisitLink::name() const {
 std::string VisitLink::explain_silence() const {
     if (stream_ != nullptr && !stream_->trouble().empty()) {
         return "there is no stream to " + name() + ": " + stream_->trouble();
-    }
-    if (is_old()) {
-        return name() + " is of an older version that does not take this request: upgrade the members";
     }
     if (!is_connected_) {
         return name() + " cannot be reached: check that it runs and that the address is right";

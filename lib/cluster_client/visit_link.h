@@ -1,7 +1,7 @@
 /// A visitor's way to one member: the stream of requests, the login, and what the member's silence means.
 ///
-/// A member without visits does not listen on that stream. It is told from a member that is down by a probe,
-/// which is an ingress stream that carries nothing.
+/// A member may give that stream up for good. It is told from a member that is down by a probe, which is an
+/// ingress stream that carries nothing.
 /// threads: the visitor's.
 #pragma once
 
@@ -63,8 +63,6 @@ class VisitLink {
     [[nodiscard]] bool is_connected() const { return is_connected_; }
     /// Whether its stream is so new that it may connect in a moment.
     [[nodiscard]] bool is_connecting(Instant now) const;
-    /// Whether the member is there, but of a version without visits.
-    [[nodiscard]] bool is_old() const;
     /// Whether it has left a request unanswered, and has said nothing since.
     [[nodiscard]] bool is_silent() const { return is_silent_; }
     [[nodiscard]] Instant heard_at() const { return heard_at_; }
@@ -89,8 +87,7 @@ class VisitLink {
     std::unique_ptr<Ingress> probe_;
     Instant polled_at_;
     Instant opened_at_;
-    Instant connected_at_;     // when the stream was last connected, or opened
-    Duration only_probe_for_;  // how long the probe has been connected and the stream has not
+    Instant connected_at_;  // when the stream was last connected, or opened
     bool is_connected_ = false;
     bool was_connected_ = false;
     bool is_full_ =

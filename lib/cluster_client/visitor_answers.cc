@@ -218,7 +218,7 @@ void Visitor::Core::on_answer(
         request.tried.set();
     } else if (fault == VisitFault::kUnknown && request.target.kind == VisitTarget::Kind::kLeader &&
                member != leader_) {
-        leave_link(request, std::move(result));  // The leader may be of a newer version.
+        leave_link(request, std::move(result));  // The leader may have another release or layer.
     } else {
         request.result = std::move(result);
     }
@@ -232,9 +232,7 @@ void Visitor::Core::on_not_leader(
     }
     request.needs_round = true;
     leave_link(request, std::move(fault));
-    if (const auto leader = index_of(leader_); leader && links_[*leader]->is_old()) {
-        request.result = {VisitFault::kUnsupported, links_[*leader]->explain_silence(), leader_};
-    } else if (!leader && links_.size() < kMembersMax) {
+    if (!index_of(leader_) && links_.size() < kMembersMax) {
         const auto told =
             parse_endpoints(std::to_string(leader_) + "=" + std::string(answer.data<"leader">()));
         if (told) {

@@ -328,11 +328,9 @@ std::optional<std::size_t> Visitor::Core::choose(const Request& request) const {
 
 /// Every member that is connected has been asked.
 void Visitor::Core::end_round(Request& request) {
-    const VisitLink* old = nullptr;
     bool is_connecting = false;
     for (std::size_t index = 0; index < links_.size(); ++index) {
         if (may_ask(request, index)) {
-            old = links_[index]->is_old() ? links_[index].get() : old;
             is_connecting = is_connecting || links_[index]->is_connecting(now_);
         }
     }
@@ -349,8 +347,6 @@ void Visitor::Core::end_round(Request& request) {
         return;
     } else if (!request.fault.is_ok()) {
         request.result = std::move(request.fault);
-    } else if (old != nullptr) {
-        request.result = {VisitFault::kUnsupported, old->explain_silence(), old->member_id()};
     }
 }
 

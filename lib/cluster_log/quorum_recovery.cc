@@ -55,7 +55,7 @@ Result<raft::Membership> surviving_membership(const std::vector<raft::Membership
     if (own == nullptr || raft::stands_for_given_up(*own)) {
         return fulmar::fail(ErrorCode::kGeneric,
             "the log does not name this member's disk: it never had a leader, or was removed, replaced or given up, so "
-            "go on from another member; if an older version ran it with durability `memory`, start it once with this "
+            "go on from another member; if 0.1.0 ran it with durability `memory`, start it once with this "
             "version, and try again");
     }
     const bool in_memory = promise.owner != raft::kNobody;

@@ -18,8 +18,7 @@ ClientService::ClientService(const Parts& parts, const Secret& draw)
       sessions_(options_, streams_, appender_),
       ingress_(options_, parts.client, connects_, sessions_, appender_, reads_) {
     connects_.set_tenant_check([this](const std::string& tenant, std::size_t opening) {
-        return check_tenant_session(
-            options_, state_.history().level, tenant, sessions_.count_of(tenant) + opening);
+        return check_tenant_session(options_, tenant, sessions_.count_of(tenant) + opening);
     });
 }
 

@@ -152,7 +152,9 @@ void ConsensusLinks::take(
         }
         if (link->session != link->auth.session()) {
             link->session = link->auth.session();
-            handler.on_session(link->way.to);
+            if (link->auth.is_open()) {
+                handler.on_session(link->way.to);
+            }
         }
     }
 }
@@ -175,21 +177,9 @@ void ConsensusLinks::take_message(
 }
 
 void ConsensusLinks::send(const raft::Message& message) {
-    Link* link = find(message.to);
-    if (link == nullptr) {
-        return;
+    if (Link* link = find(message.to)) {
+        seal_and_offer(*link, encode(options_.cluster_id, message, std::span(buffer_).subspan(kSealFront)));
     }
-    const auto put = [&](const raft::Message& said) {
-        seal_and_offer(*link, encode(options_.cluster_id, said, std::span(buffer_).subspan(kSealFront)));
-    };
-    if (!std::holds_alternative<raft::Heartbeat>(message.body) ||
-        link->auth.protocol() >= PledgingSchema::kProtocol) {
-        return put(message);
-    }
-    // An older build must still hear its leader, if only to learn from the log that it is too old.
-    raft::Message plain = message;
-    std::get<raft::Heartbeat>(plain.body).pledged = 0;
-    put(plain);
 }
 
 void ConsensusLinks::send_unsealed(raft::MemberId to, std::span<const std::byte> datagram) {
@@ -238,7 +228,7 @@ std::string_view ConsensusLinks::name_of(raft::MemberId member) const {
 
 ProtocolVersion ConsensusLinks::protocol(raft::MemberId with) const {
     const Link* link = find(with);
-    return link == nullptr ? ProtocolVersion::kFirst : link->auth.protocol();
+    return link == nullptr ? ProtocolVersion::kNone : link->auth.protocol();
 }
 
 }  // namespace fulmar::cluster

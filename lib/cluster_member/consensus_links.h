@@ -75,10 +75,10 @@ class ConsensusLinks {
 
     void send(const raft::Message& message);
     /// Any other message between members; `fill(encoder)` sets what comes behind the direction. A member that
-    /// could not read it, since its build is older, is not sent it.
+    /// could not read it, since its release is older, is not sent it.
     template <class M, class Fill>
     void send(raft::MemberId to, Fill&& fill) {
-        if (Link* link = find(to); link != nullptr && link->auth.protocol() >= M::Schema::kProtocol) {
+        if (Link* link = find(to); link != nullptr && link->auth.protocol() >= kProtocolOf<M>) {
             sbe::Encoder<M> encoder(std::span<std::byte>(buffer_).subspan(kSealFront));
             put_direction(encoder, link->way);
             fill(encoder);
@@ -114,8 +114,17 @@ class ConsensusLinks {
     [[nodiscard]] std::optional<Instant> last_handshake(raft::MemberId of) const;
     /// Returns the name in the certificate that the member last had, or nothing.
     [[nodiscard]] std::string_view name_of(raft::MemberId member) const;
-    /// The latest protocol that both know; the first where that is not known.
+    /// The latest protocol that both know, or kNone before the member has granted a session.
     [[nodiscard]] ProtocolVersion protocol(raft::MemberId with) const;
+    /// Whether the member has granted a session. Unlike has_session(), it also holds while a new one is asked
+    /// for.
+    [[nodiscard]] bool has_met(raft::MemberId member) const {
+        return protocol(member) != ProtocolVersion::kNone;
+    }
+    [[nodiscard]] bool is_outdated(raft::MemberId member) const {
+        const Link* link = find(member);
+        return link != nullptr && link->auth.is_other_outdated();
+    }
     [[nodiscard]] bool is_open() const { return subscriptions_.is_open(); }
     /// Of where this member listens. Who cannot be reached by its name is told to on_error and tried again.
     [[nodiscard]] const std::optional<Error>& error() const { return subscriptions_.error(); }

@@ -82,7 +82,7 @@ struct CommandOutcome {
     bool is_transient = false;  ///< The same command may succeed in a moment.
 };
 inline constexpr CommandOutcome kUnknownCommand{
-    "this member does not know that command, because it is of an older version: upgrade it"};
+    "this member does not know that command: set its `sequencer.enabled`, or run this tool's release on it"};
 
 class Layer : public StateLayer {
   public:
@@ -149,8 +149,7 @@ class Layer : public StateLayer {
     /// Returns further troubles, which the status does not list because tools derive them. Each may still be
     /// chosen as the root cause of the member's troubles.
     [[nodiscard]] virtual health::Troubles derived_troubles(Instant /*now*/) const { return {}; }
-    /// A byte that the other members receive as PeerHealth::layer_state. For a member of an older build they
-    /// see 0.
+    /// A byte that the other members receive as PeerHealth::layer_state.
     [[nodiscard]] virtual std::uint8_t state_for_peers() const { return 0; }
     /// The position up to which the layer has read the log. The member keeps the log from there on in memory,
     /// as far as it can.

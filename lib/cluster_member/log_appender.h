@@ -84,7 +84,7 @@ class LogAppender {
     /// Begins a history here, without a cut.
     [[nodiscard]] bool append_history(Level level, const HistoryId& id, BranchCause cause);
 
-    // These need Level::kHistory. The name is valid (BackupClaims), and the position is committed.
+    // The name is valid (BackupClaims), and the position is committed.
     [[nodiscard]] bool append_backup_reached(
         std::string_view name, std::int64_t position, const BackupHead& head);
     [[nodiscard]] bool append_backup_retired(std::string_view name);
@@ -114,10 +114,8 @@ class LogAppender {
         return bytes && offer(*bytes);
     }
 
-    // ---- the record of operators' commands (log_appender_records.cc). Below Level::kRepair there is none.
+    // ---- the record of operators' commands (log_appender_records.cc).
 
-    /// The history outlives this object.
-    void set_history(const History& history) { history_ = &history; }
     /// Returns `step()`. If that tries to append the command's first entry, the log takes the record instead,
     /// and `step` is called again. So a command that is refused or changes nothing leaves no record.
     template <class Step>
@@ -184,7 +182,6 @@ class LogAppender {
     std::int64_t time_ns_ = 0;
     std::int64_t end_ = 0;
     std::int64_t backups_retired_until_ = 0;
-    const History* history_ = nullptr;
     CommandRecord* acting_ = nullptr;
     std::vector<std::vector<std::byte>> owed_;
     std::uint64_t records_ = 0;

@@ -21,7 +21,7 @@ bool LogAppender::pass_records() {
 }
 
 void LogAppender::begin(CommandRecord& record) {
-    if (record.has_begun() || !is_open() || history_ == nullptr || history_->level < Level::kRepair) {
+    if (record.has_begun() || !is_open()) {
         return;
     }
     record.term = term_;
@@ -52,7 +52,7 @@ void LogAppender::append_owed() {
     set_acting(acting_);
 }
 
-/// The level before it has no records, and an election could part it from a record after it.
+/// An election could part the entry from a record after it, so both are one event.
 bool LogAppender::offer_with_record(std::span<const std::byte> entry) {
     if (acting_ == nullptr) {
         return offer(entry);

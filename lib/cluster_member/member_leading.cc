@@ -31,7 +31,6 @@ void Member::begin_term() {
         return;
     }
     if (!appender_.is_open()) {
-        appender_.set_history(state_.history());
         appender_.open(*publication, streams_.order().term);
         // Streams to many clients take the driver a while, so they are asked for after the followers' stream.
         clients_.sessions().prepare(state_.sessions(), now_);
@@ -45,7 +44,7 @@ void Member::begin_term() {
 }
 
 /// A leader serves clients after it has applied the first event of its term, unless it differs from a quorum.
-/// In a new cluster the first history comes before that.
+/// A new cluster's first history, or the raise of an older log's level, comes before that.
 void Member::update_leadership() {
     appender_.set_time(health_.time().at(now_));
     appender_.hold(has_begun_term_ && node_.transfer_target() != raft::kNobody);
@@ -80,9 +79,7 @@ int Member::poll_leadership() {
     read_tail_ahead();
     const int work = clients_.do_chores(now_);
     if (is_serving()) {
-        if (state_.history().level >= Level::kFast) {
-            node_.allow_follower_commit();
-        }
+        node_.allow_follower_commit();
         appender_.append_owed();
         renew_stream();
         membership_.steps.poll(layer_.get(), now_);

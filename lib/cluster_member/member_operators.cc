@@ -26,28 +26,6 @@ StatusRole status_role(raft::Role role) {
     return StatusRole::kFollower;
 }
 
-/// Tools before version 7 of the schema print this line, and judge the other troubles themselves.
-std::string line_for_older_tools(const health::Troubles& troubles, const std::string& dir) {
-    using health::Kind;
-    constexpr std::size_t kLineMax = 1024;
-    constexpr std::array kUnknownToThem{Kind::kSuperseded, Kind::kSequencerDisabled, Kind::kClaimHigh,
-        Kind::kClaimNearLimit, Kind::kClaimLost, Kind::kVoterLeaving, Kind::kRingMissing,
-        Kind::kMayFoundAlone, Kind::kIngressLost, Kind::kWindowLimited, Kind::kPacketsTooLong,
-        Kind::kLossyPath, Kind::kReloadFailed, Kind::kMemberRefused, Kind::kRoleLost,
-        Kind::kCertificateExpired, Kind::kSecureFilesRejected, Kind::kCertificateExpiring,
-        Kind::kPeerCertificateExpiring, Kind::kBackupSilent, Kind::kNoCommits, Kind::kAnswersLost,
-        Kind::kAddressConflict, Kind::kSessionsFull, Kind::kFeedFull, Kind::kNoSpace, Kind::kZoneNotReady,
-        Kind::kZoneBehind};
-    std::string line;
-    for (const health::Trouble& trouble : troubles) {
-        const std::string text = words_for(trouble, {dir}).text;
-        if (std::ranges::count(kUnknownToThem, trouble.kind) > 0 && line.size() + text.size() < kLineMax) {
-            line += (line.empty() ? "" : "; ") + text;
-        }
-    }
-    return line;
-}
-
 /// The figures say which remedies the members take from another machine.
 std::vector<std::byte> cause_for_tools(std::optional<health::Cause> cause, const MemberOptions& options) {
     if (!cause) {
@@ -122,7 +100,7 @@ void Member::on_status(sbe::Encoder<StatusAnswer>& answer) {
     if (node_.role() == raft::Role::kLeader) {
         add_followers_troubles(troubles);
     }
-    answer.data<"layerTrouble">(line_for_older_tools(troubles, client_.dir()));
+    answer.data<"layerTrouble">(std::string_view());
     tell_history(answer);
     // The claim that a restore has made stands for no backup yet.
     std::vector<BackupClaim> claims(state_.backups().begin(), state_.backups().end());

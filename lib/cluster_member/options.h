@@ -108,7 +108,8 @@ struct MemberOptions {
     /// Returns whether a record of the ExternalService holds state. Any record of another service does.
     bool (*holds_state)(std::span<const std::byte> record) = nullptr;
 
-    /// A new cluster starts at the lowest level that one of its members names here. Later it has no effect.
+    /// A new cluster starts at the lowest level that one of its members names here, but not below
+    /// kOldestServedLevel. Later it has no effect.
     Level first_level = kNewestLevel;
     /// Whether it takes part in founding a new cluster without an operator's command.
     bool may_found = false;

@@ -115,12 +115,10 @@ void SnapshotKeeper::fetch(Instant now, const raft::Order& order) {
     const raft::MemberId leader = node_.leader() != raft::kNobody ? node_.leader() : join_told_by_;
     std::optional<std::int64_t> older;
     const bool is_told = leader != raft::kNobody && join_told_by_ == leader;
-    const bool is_leader_older = leader != raft::kNobody && links_.has_session(leader) &&
-                                 links_.protocol(leader) < FilesSchema::kProtocol;
-    if (needed_ >= 0 && !is_told && !is_leader_older) {
+    if (needed_ >= 0 && !is_told) {
         return;  // A leader has yet to say where to begin. The newest snapshot would skip claimed log.
     }
-    if (needed_ >= 0 && is_told && join_at_ >= 0) {
+    if (needed_ >= 0 && join_at_ >= 0) {
         links_.send<Joining>(leader, [](auto& /*joining*/) {});
         if (join_at_ <= node_.commit()) {
             return;  // The log here goes on once the leader knows its older terms.

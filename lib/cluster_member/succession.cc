@@ -38,8 +38,7 @@ void Succession::poll(Instant now) {
     }
     if (auto& told = parts_.sessions.told_silences();
         !told.empty() && node.role() != raft::Role::kLeader && node.hears_leader() &&
-        parts_.links.is_connected(node.leader()) &&
-        parts_.links.protocol(node.leader()) < SilenceSchema::kProtocol) {
+        parts_.links.is_connected(node.leader()) && !parts_.links.has_met(node.leader())) {
         told.clear();  // This leader will not bring the list up to date.
     }
     if (drop_at_ && now >= *drop_at_) [[unlikely]] {
@@ -131,8 +130,7 @@ void Succession::name_successor(Instant now) {
     }
 }
 
-/// A member of an older build would not know that it is named, and one with a wrong clock or without
-/// its ingress campaigns last.
+/// A member with a wrong clock or without its ingress campaigns last.
 bool Succession::is_fit(raft::MemberId member) const {
     const raft::Member* listed = parts_.node.membership().find(member);
     const auto peer = std::ranges::find(parts_.health.peers, member, &PeerHealth::id);
@@ -140,7 +138,7 @@ bool Succession::is_fit(raft::MemberId member) const {
            peer->standing != Standing::kUnreachable && !peer->has(kSignLacksIngress) &&
            parts_.node.acknowledged_by(member) >= mark_ &&
            std::abs(peer->clock_difference.value_or(Duration{}).ns) <= kClockDifferenceMax.ns &&
-           !parts_.comparison.is_apart(member) && parts_.links.protocol(member) >= SuccessorSchema::kProtocol;
+           !parts_.comparison.is_apart(member) && parts_.links.has_met(member);
 }
 
 /// The log may still grow during the silence. Its stream is then replaced, but at most once in each interval.

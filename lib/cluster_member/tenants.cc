@@ -98,14 +98,10 @@ bool admits_tenants(const MemberOptions& options) {
 }
 
 std::string check_tenant_session(
-    const MemberOptions& options, Level level, const std::string& tenant, std::size_t sessions) {
+    const MemberOptions& options, const std::string& tenant, std::size_t sessions) {
     if (!admits_tenants(options)) {
         return tenant + " is a tenant, and member " + std::to_string(options.id) +
                " still takes plain packets from anybody: set `secure = \"require\"` on all members";
-    }
-    if (level < Level::kInbox) {
-        return tenant +
-               " is a tenant, which needs level 5 of the log: upgrade all members, and run `fulmar cluster upgrade`";
     }
     if (sessions >= kTenantSessionsMax) {
         return tenant + " has " + std::to_string(kTenantSessionsMax) +

@@ -56,6 +56,6 @@ void confine_tenant_channel(config::ChannelUri& channel);
 [[nodiscard]] std::string check_tenant_channel(std::string_view asked);
 /// sessions: how many the tenant has already.
 [[nodiscard]] std::string check_tenant_session(
-    const MemberOptions& options, Level level, const std::string& tenant, std::size_t sessions);
+    const MemberOptions& options, const std::string& tenant, std::size_t sessions);
 
 }  // namespace fulmar::cluster

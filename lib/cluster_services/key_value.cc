@@ -3,6 +3,8 @@
 #include <array>
 #include <charconv>
 
+#include "base/parse.h"
+
 namespace fulmar::cluster_services {
 
 using kv::Operation;
@@ -16,13 +18,6 @@ static_assert(
 
 bool is_sound(const std::optional<Request>& request) {
     return request && request->key.size() <= kv::kKeyMax && request->value.size() <= kv::kValueMax;
-}
-
-std::optional<std::int64_t> number_of(std::string_view text) {
-    std::int64_t number = 0;
-    const char* end = text.data() + text.size();
-    const auto [stopped, error] = std::from_chars(text.data(), end, number);
-    return error == std::errc{} && stopped == end ? std::optional(number) : std::nullopt;
 }
 
 }  // namespace
@@ -75,8 +70,8 @@ Reply KeyValue::compare_and_set(const Request& request) {
 
 Reply KeyValue::add(std::string_view key, std::int64_t amount) {
     const Reply now = get(key);
-    const auto number =
-        now.status == kv::Status::kMissing ? std::optional<std::int64_t>(0) : number_of(now.value);
+    const auto number = now.status == kv::Status::kMissing ? std::optional<std::int64_t>(0)
+                                                           : base::parse<std::int64_t>(now.value);
     std::int64_t sum = 0;
     if (!number || __builtin_add_overflow(*number, amount, &sum)) {
         return {kv::Status::kNoNumber, now.value};

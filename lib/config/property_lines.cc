@@ -1,9 +1,9 @@
 #include "config/property_lines.h"
 
-#include <charconv>
 #include <cstddef>
 #include <cstdint>
 
+#include "base/parse.h"
 #include "config/text.h"
 
 namespace fulmar::config {
@@ -54,9 +54,7 @@ std::string without_escapes(std::string_view text) {
         const char escaped = text[++i];
         std::uint32_t code = 0;
         const std::string_view digits = text.substr(i + 1, kHexDigits);
-        if (escaped == 'u' && digits.size() == kHexDigits &&
-            std::from_chars(digits.data(), digits.data() + kHexDigits, code, 16).ptr ==
-                digits.data() + kHexDigits) {
+        if (escaped == 'u' && digits.size() == kHexDigits && base::parse_into(digits, code, 16)) {
             append_utf8(out, code);
             i += kHexDigits;
         } else {

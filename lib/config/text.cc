@@ -1,9 +1,9 @@
 #include "config/text.h"
 
 #include <algorithm>
-#include <charconv>
-#include <limits>
 #include <vector>
+
+#include "base/parse.h"
 
 namespace fulmar::config {
 namespace {
@@ -22,21 +22,11 @@ char upper(char c) {
 }  // namespace
 
 std::optional<std::int64_t> parse_int64(std::string_view text) {
-    std::int64_t value = 0;
-    const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), value);
-    if (text.empty() || error != std::errc{} || end != text.data() + text.size()) {
-        return std::nullopt;
-    }
-    return value;
+    return base::parse<std::int64_t>(text);
 }
 
 std::optional<std::int32_t> parse_int32(std::string_view text) {
-    const auto value = parse_int64(text);
-    if (!value || *value < std::numeric_limits<std::int32_t>::min() ||
-        *value > std::numeric_limits<std::int32_t>::max()) {
-        return std::nullopt;
-    }
-    return static_cast<std::int32_t>(*value);
+    return base::parse<std::int32_t>(text);
 }
 
 std::optional<bool> parse_bool(std::string_view text) {

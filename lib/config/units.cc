@@ -1,9 +1,9 @@
 #include <algorithm>
 #include <array>
-#include <charconv>
 #include <limits>
 #include <optional>
 
+#include "base/parse.h"
 #include "config/count.h"
 #include "config/duration.h"
 #include "config/size.h"
@@ -131,10 +131,7 @@ std::optional<std::uint64_t> parse_count(std::string_view text) {
     text.remove_prefix(text.starts_with('+') ? 1 : 0);
     const bool is_hex = text.starts_with("0x") || text.starts_with("0X");
     text.remove_prefix(is_hex ? 2 : 0);
-    std::uint64_t count = 0;
-    const auto [end, error] =
-        std::from_chars(text.data(), text.data() + text.size(), count, is_hex ? 16 : 10);
-    return error == std::errc{} && end == text.data() + text.size() ? std::optional(count) : std::nullopt;
+    return base::parse<std::uint64_t>(text, is_hex ? 16 : 10);
 }
 
 }  // namespace fulmar::config

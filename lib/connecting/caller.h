@@ -36,7 +36,6 @@ class Caller {
 
     /// Returns the subscription's own tag, or 0.
     [[nodiscard]] std::int64_t tag() const { return tag_; }
-    [[nodiscard]] bool needs_calls() const { return needs_calls_; }
     /// Returns the program's channel with that tag.
     [[nodiscard]] const config::ChannelUri& own() const { return own_; }
     [[nodiscard]] config::ChannelUri channel_to_subscribe() const;

@@ -49,7 +49,6 @@ struct SequencerOptions {
 };
 
 /// What the members send to a gateway. A tenant may not read the feed, and gets kInboxAndPublished instead.
-/// Below level 5 of the log, every gateway reads the feed.
 enum class Reads : std::uint8_t {
     /// kInbox for a Requester without on_message, and otherwise kFeed.
     kDefault,

@@ -162,11 +162,13 @@ class MemberJudge {
     void judge_peer(const PeerHealth& peer) {
         judge_standing(peer.id, peer.standing);
         if (const auto refused = of_.refusals.find(peer.id);
-            refused != of_.refusals.end() && peer.standing == Standing::kUnreachable) {
+            (peer.is_outdated || refused != of_.refusals.end()) && peer.standing == Standing::kUnreachable) {
             // A new cluster's first election needs all voters.
             add(Kind::kMemberRefused, peer.id)
                 .with("by", of_.id)
-                .with("reason", refused->second.line)
+                .with("reason", peer.is_outdated
+                                    ? "it runs a release before 0.4.0: upgrade it to 0.5.0 or to this release"
+                                    : refused->second.line)
                 .when("stops", of_.failures_bearable < 0 || (of_.is_new && !of_.has_leader));
         }
         judge_lag(peer.id, peer.behind);

@@ -99,12 +99,13 @@ inline constexpr auto kContainerStateNames =
 struct PeerHealth {
     raft::MemberId id = raft::kNobody;
     Standing standing = Standing::kUnreachable;
-    /// That member's clock minus this member's. It is empty if the member is silent or of an older build.
+    /// That member's clock minus this member's. It is empty if the member is silent.
     std::optional<Duration> clock_difference;
     bool answers = false;
-    std::uint8_t signs = 0;  ///< A member that is silent or of an older build has none.
+    std::uint8_t signs = 0;  ///< A member that is silent has none.
     std::uint8_t layer_state = 0;
-    std::int64_t behind = 0;  ///< See MemberHealth::behind. Only a leader knows it.
+    std::int64_t behind = 0;   ///< See MemberHealth::behind. Only a leader knows it.
+    bool is_outdated = false;  ///< Its protocol is too old for a session.
 
     [[nodiscard]] bool has(Sign sign) const { return (signs & sign) != 0; }
 };

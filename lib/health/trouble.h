@@ -18,10 +18,10 @@ struct Trouble {
     Kind kind = Kind::kOther;
     std::string subject{};  ///< a member's id, or the name of an application or a backup
     /// The kind's row says which figures it uses. Every kind takes these: `mild` lowers the severity by one
-    /// step, `it` replaces the subject's usual name, `login` says that `--members` needs one, and `text`
-    /// has an older member's own words. A verdict adds `root`, since it leaves out the troubles that
-    /// would say what helps. `at` and `dir` are the id and the `driver-dir` of the one member that can see
-    /// the trouble.
+    /// step, `it` replaces the subject's usual name, `login` says that `--members` needs one, and `text` has
+    /// the words of a kind that the reader does not know. A verdict adds `root`, since it leaves out the
+    /// troubles that would say what helps. `at` and `dir` are the id and the `driver-dir` of the one member
+    /// that can see the trouble.
     std::map<std::string, std::string, std::less<>> figures{};
 
     /// An empty value counts as unknown.

@@ -17,7 +17,7 @@ namespace fulmar::health {
 /// An unknown kind becomes Kind::kOther, and so does a list that cannot be read.
 [[nodiscard]] Troubles decode_troubles(std::span<const std::byte> bytes);
 
-/// Returns a second message, which follows the list. An older reader stops before it.
+/// Returns a second message, which follows the list.
 [[nodiscard]] std::vector<std::byte> encode_cause(const Cause& cause);
 /// Takes the bytes of both messages.
 [[nodiscard]] std::optional<Cause> decode_cause(std::span<const std::byte> bytes);

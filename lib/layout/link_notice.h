@@ -5,7 +5,6 @@
 #pragma once
 
 #include <array>
-#include <charconv>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -13,6 +12,7 @@
 #include <vector>
 
 #include "base/hex.h"
+#include "base/parse.h"
 #include "layout/link_counters.h"
 
 namespace fulmar::layout {
@@ -46,22 +46,18 @@ struct NoticedHistory {
 /// It ignores the words that it cannot read, since a later release may add some.
 [[nodiscard]] inline std::vector<NoticedHistory> decode_link_notice(std::string_view notice) {
     constexpr std::size_t kHalf = 16;
-    const auto read = [](std::string_view digits, auto& number, int base) {
-        const auto [end, error] = std::from_chars(digits.data(), digits.data() + digits.size(), number, base);
-        return error == std::errc() && end == digits.data() + digits.size();
-    };
     std::vector<NoticedHistory> histories;
     for (std::size_t end = 0; (end = notice.find(' ')) != std::string_view::npos;
          notice.remove_prefix(end + 1)) {
         const std::string_view word = notice.substr(0, end);
         NoticedHistory each;
-        if (word.size() < 2 * kHalf || !read(word.substr(0, kHalf), each.id[0], 16) ||
-            !read(word.substr(kHalf, kHalf), each.id[1], 16)) {
+        if (word.size() < 2 * kHalf || !base::parse_into(word.substr(0, kHalf), each.id[0], 16) ||
+            !base::parse_into(word.substr(kHalf, kHalf), each.id[1], 16)) {
             continue;
         }
         const std::string_view rest = word.substr(2 * kHalf);
         if (rest.empty() ||
-            (rest.front() == '@' && read(rest.substr(1), each.branch, 10) && each.branch >= 0)) {
+            (rest.front() == '@' && base::parse_into(rest.substr(1), each.branch, 10) && each.branch >= 0)) {
             histories.push_back(each);
         }
     }

@@ -34,7 +34,7 @@ template <class T>
 
 using layout::port_of;
 
-/// The values of counters, by their type. Aeron's members and those of older builds lack most types.
+/// The values of counters, by their type. Aeron's members lack most types.
 class CounterValues {
   public:
     void set(std::int32_t type, std::int64_t value) { by_type_[type] = value; }

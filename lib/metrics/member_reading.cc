@@ -90,7 +90,7 @@ std::vector<cluster::ZoneHealth> zones_of(const MemberReading& member, const Loo
     return zones;
 }
 
-/// A counter that an older member or Aeron's lacks counts as fine.
+/// A counter that Aeron's members lack counts as fine.
 cluster::MemberHealth health_of(const MemberReading& member, const Look& look) {
     using namespace cluster::counter_type;
     const CounterValues& own = member.own;

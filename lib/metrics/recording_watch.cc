@@ -1,10 +1,10 @@
 #include "metrics/recording_watch.h"
 
 #include <algorithm>
-#include <charconv>
 #include <functional>
 
 #include "archive_server/counters.h"
+#include "base/parse.h"
 #include "metrics/counter_fields.h"
 
 namespace fulmar::metrics {
@@ -13,9 +13,8 @@ namespace {
 /// Takes a number and the blank behind it from the front of the text. Returns -1 if there is no number.
 template <class T>
 T take_number(std::string_view& text) {
-    T value = -1;
-    const char* end = std::from_chars(text.data(), text.data() + text.size(), value).ptr;
-    text.remove_prefix(std::min(text.size(), static_cast<std::size_t>(end - text.data()) + 1));
+    const T value = base::take_number<T>(text).value_or(-1);
+    text.remove_prefix(text.empty() ? 0 : 1);
     return value;
 }
 

@@ -5,6 +5,7 @@
 #include <charconv>
 #include <system_error>
 
+#include "base/parse.h"
 #include "config/duration.h"
 #include "config/text.h"
 #include "wire/frame.h"
@@ -22,16 +23,10 @@ Unexpected<Error> bad_part(std::string_view part, std::string_view why) {
     return fail(ErrorCode::kGeneric, "fault: '" + quoted + "' " + std::string(why));
 }
 
-template <class T>
-bool parse_whole(std::string_view text, T& out) {
-    const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), out);
-    return error == std::errc{} && end == text.data() + text.size();
-}
-
 bool parse_probability(std::string_view text, double& out) {
     double value = 0;
     // The comparison also refuses "nan".
-    if (!parse_whole(text, value) || !(value >= 0.0 && value <= 1.0)) {
+    if (!base::parse_into(text, value) || !(value >= 0.0 && value <= 1.0)) {
         return false;
     }
     out = value + 0.0;  // -0 becomes 0
@@ -98,7 +93,7 @@ bool parse_gaps(std::string_view text, GapSpec& out) {
     std::size_t given = 0;
     for (std::size_t at = 0; at <= text.size(); ++given) {
         const auto end = std::min(text.find('/', at), text.size());
-        if (given == numbers.size() || !parse_whole(text.substr(at, end - at), numbers[given])) {
+        if (given == numbers.size() || !base::parse_into(text.substr(at, end - at), numbers[given])) {
             return false;
         }
         at = end + 1;
@@ -135,7 +130,7 @@ Status parse_value(Key key, std::string_view part, std::string_view value, Fault
             }
             return Done{};
         case Key::kSeed:
-            if (!parse_whole(value, spec.seed)) {
+            if (!base::parse_into(value, spec.seed)) {
                 return bad_part(part, "wants a whole number");
             }
             return Done{};

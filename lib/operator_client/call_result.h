@@ -21,7 +21,6 @@ enum class CallCause : std::uint8_t {
     kOther,
     kSilence,      ///< No member has answered in time.
     kDriverEnded,  ///< The caller's media driver has ended. It may have been a member's.
-    kLeaderOlder,  ///< The leader runs an older version, which does not know a part of the command.
 };
 
 /// The public Error has no room for a cause. A function that passes a cause on must return a CallResult.
@@ -45,10 +44,6 @@ template <class T>
 }
 
 using AnswerBytes = std::vector<std::byte>;
-
-/// From this version of the operators' schema on, a member tells its health, takes a sequencer's commands
-/// through its directory, and passes commands on to its leader.
-inline constexpr std::uint16_t kHealthVersion = 5;
 
 /// A member's answer of type M. It owns its bytes, and is cheap to copy.
 template <class M>

@@ -128,18 +128,8 @@ CallProgress<Done> ClusterCall::poll(Instant now) {
     if (outcome->data<"refusal">().empty()) {
         return std::optional(Done{});
     }
-    // An older member only takes commands while it serves, and does not say whether to try again.
-    const MemberStatus& before = *before_;
-    const std::int32_t leader = before->get<"leaderId">();
-    const bool is_older_and_idle =
-        before->acting_version() < kHealthVersion && before->get<"isServing">() == 0;
-    if (is_older_and_idle && leader >= 0 && leader != before->get<"memberId">()) {
-        return fail(ErrorCode::kGeneric,
-            "this member is of an older version, and does not lead: run the same command on the machine of member " +
-                std::to_string(leader) + ", with its `driver-dir` as --dir");
-    }
     last_refusal_.emplace(CallCause::kOther, connection_.reach().complete(outcome->data<"refusal">()));
-    const bool is_transient = is_older_and_idle || outcome->get<"isTransient">().value_or(0) != 0;
+    const bool is_transient = outcome->get<"isTransient">().value_or(0) != 0;
     if (!is_transient || now > deadline_) {
         return Unexpected{*last_refusal_};
     }

@@ -19,8 +19,6 @@ using cluster_client::IngressMember;
 constexpr Duration kAskAgainAfter = seconds(1);
 /// After the first answer, the leader has this long to answer too.
 constexpr Duration kFindLeaderTimeout = seconds(2);
-/// A member that takes clients for this long, but no questions, is of an older version.
-constexpr Duration kOlderAfter = seconds(2);
 constexpr std::int32_t kQuestionTermLength = 64 * 1024;
 
 bool is_any_connected(const cluster_client::Ingress& streams) {
@@ -38,8 +36,6 @@ Result<std::unique_ptr<RemoteConnection>> RemoteConnection::create(
     options.ingress_stream_id = cluster::kOperatorRequestStream;
     FULMAR_TRY(members, cluster_client::Ingress::create(client, options));
     connection->members_ = std::move(members);
-    FULMAR_TRY(probes, cluster_client::Ingress::create(client, connection->options_));
-    connection->probes_ = std::move(probes);
     return connection;
 }
 
@@ -53,12 +49,8 @@ RemoteConnection::RemoteConnection(
           [this](std::span<const std::byte> answer) { on_answer(answer); }) {}
 
 CallProgress<Done> RemoteConnection::connect(Instant now, Duration wait_for_others) {
-    const auto begin_step = [&] {
-        step_began_ = now;
+    if (!std::exchange(has_begun_, true)) {
         step_deadline_ = now + timeout();
-    };
-    if (!step_began_) {
-        begin_step();
     }
     if (endpoint_.empty()) {
         FULMAR_TRY(is_known, await_address());
@@ -69,7 +61,7 @@ CallProgress<Done> RemoteConnection::connect(Instant now, Duration wait_for_othe
         if (!is_known) {
             return std::optional<Done>();
         }
-        begin_step();
+        step_deadline_ = now + timeout();
     }
     return choose_best(now, wait_for_others);
 }
@@ -109,8 +101,7 @@ CallProgress<Done> RemoteConnection::choose_best(Instant now, Duration wait_for_
     heard_ = *std::move(found);
     const bool is_over = now > step_deadline_;
     if (heard_.empty()) {
-        // Most runs are answered before it is worth opening the probes.
-        if (is_over || (now - step_began_.value_or(now) > kAskAgainAfter / 4 && are_members_older(now))) {
+        if (is_over) {
             return Unexpected{why_nobody_answers()};
         }
         return std::optional<Done>();
@@ -230,16 +221,6 @@ Result<std::map<std::int32_t, MemberStatus>> RemoteConnection::statuses() {
     return found;
 }
 
-bool RemoteConnection::are_members_older(Instant now) {
-    probes_->poll(now);
-    if (is_any_connected(*members_) || !is_any_connected(*probes_)) {
-        probes_connected_at_.reset();
-        return false;
-    }
-    probes_connected_at_ = probes_connected_at_.value_or(now);
-    return now - *probes_connected_at_ >= kOlderAfter;
-}
-
 std::string RemoteConnection::link_refusal() const {
     return connecting::refusal_during(client_, timeout());
 }
@@ -255,11 +236,6 @@ CallError RemoteConnection::why_nobody_answers() const {
         return {CallCause::kSilence,
             "no answer came to " + endpoint_ +
                 ": give --channel an address of this machine that the members reach" + refusal};
-    }
-    if (is_any_connected(*probes_)) {
-        return Error{ErrorCode::kNotSupported,
-            "the members are of an older version, which reports its status only through its directory: "
-            "run the command on a member's machine, without --members and with its `driver-dir` as --dir"};
     }
     return {CallCause::kSilence,
         "no member answers at " + options_.ingress_endpoints +

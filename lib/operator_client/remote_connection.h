@@ -29,7 +29,7 @@ class RemoteConnection final : public Connection {
     /// Poll this until it is done, before the first request. It asks all members, and chooses the leader. If
     /// no leader answers, it chooses the member with the highest term and the longest log.
     /// After a leader's answer, the other members have `wait_for_others` to answer too.
-    /// errors: no member answers, the members are of an older version, or they refuse the credentials.
+    /// errors: no member answers, or they refuse the credentials.
     [[nodiscard]] CallProgress<Done> connect(Instant now, Duration wait_for_others = {});
     /// The statuses that connect() has chosen from, by member.
     [[nodiscard]] const std::map<std::int32_t, MemberStatus>& heard() const { return heard_; }
@@ -66,8 +66,6 @@ class RemoteConnection final : public Connection {
     void on_answer(std::span<const std::byte> answer);
     /// Returns the statuses that have come, and learns the members that they name.
     [[nodiscard]] Result<std::map<std::int32_t, MemberStatus>> statuses();
-    /// Whether some member has long been taking clients while none takes questions.
-    [[nodiscard]] bool are_members_older(Instant now);
     [[nodiscard]] CallError why_nobody_answers() const;
 
     Client& client_;
@@ -76,10 +74,8 @@ class RemoteConnection final : public Connection {
     connecting::ReplyStream answers_;
     std::string endpoint_;  // of answers_
     std::unique_ptr<cluster_client::Ingress> members_;
-    std::unique_ptr<cluster_client::Ingress> probes_;  // the streams for clients, on which nothing is sent
-    std::optional<Instant> probes_connected_at_;
-    std::optional<Instant> step_began_;  // the present step of connect()
-    Instant step_deadline_;
+    bool has_begun_ = false;
+    Instant step_deadline_;                       // of the present step of connect()
     std::map<std::int32_t, Exchange> exchanges_;  // by member
     std::map<std::int32_t, MemberStatus> heard_;
     std::int32_t chosen_ = -1;

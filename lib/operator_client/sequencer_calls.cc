@@ -15,8 +15,7 @@ constexpr Duration kOutcomeTimeout = seconds(2);
 
 CallProgress<ControlOutcome> conclude(ControlOutcome outcome, const Reach& reach) {
     if (!outcome.refusal.empty()) {
-        return Unexpected{CallError(outcome.is_leader_older ? CallCause::kLeaderOlder : CallCause::kOther,
-            reach.complete(outcome.refusal))};
+        return Unexpected{CallError(CallCause::kOther, reach.complete(outcome.refusal))};
     }
     outcome.explanation = reach.complete(outcome.explanation);
     outcome.unchecked = reach.complete(outcome.unchecked);
@@ -37,21 +36,15 @@ CallProgress<ControlOutcome> SequencerCall::poll(Instant now) {
         return check(*status, now);
     }
     if (status) {
-        FULMAR_TRY_VOID(give(*status, now));
+        give(*status, now);
     }
     return std::optional<ControlOutcome>();
 }
 
-Status SequencerCall::give(const MemberStatus& status, Instant now) {
-    if (status->acting_version() < kHealthVersion) {
-        return fail(ErrorCode::kNotSupported,
-            "this member is of an older version, which only obeys its `admins`: upgrade it, or log in as one "
-            "of them with --members and --credentials-file");
-    }
+void SequencerCall::give(const MemberStatus& status, Instant now) {
     connection_.begin_command(command_, deadline_ - now);
     term_ = status->get<"term">();
     status_ = StatusCall(connection_, std::nullopt, now + kRepeatPause);
-    return Done{};
 }
 
 CallProgress<ControlOutcome> SequencerCall::check(const MemberStatus& status, Instant now) {

@@ -29,7 +29,7 @@ class SequencerCall {
     [[nodiscard]] CallError interrupted() const;
 
   private:
-    [[nodiscard]] Status give(const MemberStatus& status, Instant now);
+    void give(const MemberStatus& status, Instant now);
     [[nodiscard]] CallProgress<sequencer::ControlOutcome> check(const MemberStatus& status, Instant now);
 
     LocalConnection& connection_;

@@ -6,6 +6,8 @@
 #include <cmath>
 #include <limits>
 
+#include "base/parse.h"
+
 namespace fulmar::sbe::detail {
 
 namespace {
@@ -73,12 +75,7 @@ std::optional<Number> number_of(std::string_view text) {
     if (text.size() > 1 && text.front() == '+' && text[1] != '-') {
         text.remove_prefix(1);
     }
-    Number number{};
-    const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
-    if (error != std::errc{} || end != text.data() + text.size()) {
-        return std::nullopt;
-    }
-    return number;
+    return base::parse<Number>(text);
 }
 
 /// As a float or a double would read it, so that its shortest text says all of it.

@@ -1,6 +1,6 @@
 #include <algorithm>
-#include <charconv>
 
+#include "base/parse.h"
 #include "sbe/schema_text.h"
 #include "sbe/xml_reader.h"
 
@@ -41,8 +41,7 @@ std::optional<std::uint32_t> XmlAttributes::number(const char* name, std::uint32
     }
     const std::string_view digits = trimmed(*value);
     std::uint32_t number = 0;
-    const auto [end, error] = std::from_chars(digits.data(), digits.data() + digits.size(), number);
-    if (error != std::errc{} || end != digits.data() + digits.size() || number > max) {
+    if (!base::parse_into(digits, number) || number > max) {
         reader_.refuse(node_,
             std::string(name) + " " + quoted(*value) + " is not a number from 0 to " + std::to_string(max));
         return std::nullopt;

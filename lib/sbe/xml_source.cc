@@ -1,8 +1,8 @@
 #include "sbe/xml_source.h"
 
 #include <algorithm>
-#include <charconv>
 
+#include "base/parse.h"
 #include "base/text_encoding.h"
 #include "sbe/schema_text.h"
 
@@ -25,8 +25,7 @@ bool is_character_reference(std::string_view text) {
         return false;
     }
     std::uint32_t code = 0;
-    const auto [end, error] = std::from_chars(digits.data(), digits.data() + count, code, is_hex ? 16 : 10);
-    return error == std::errc{} && end == digits.data() + count && is_xml_character(code);
+    return base::parse_into(digits.substr(0, count), code, is_hex ? 16 : 10) && is_xml_character(code);
 }
 
 /// What `<?xml version="1.0" encoding="..."?>` says; empty without it.
@@ -44,22 +43,13 @@ std::string_view declared_encoding(std::string_view text) {
     return end == std::string_view::npos ? "" : value.substr(1, end - 1);
 }
 
-/// By its mark, else by what it declares. A file in UTF-8 that still declares UTF-16, as programs leave them
-/// that convert the bytes alone, is known by its having no zeros.
+/// A file with a mark has no declaration at its first byte. One that declares UTF-16 there has been
+/// converted.
 Result<std::string> in_utf8(std::string_view bytes) {
-    if (!base::find_text_mark(bytes).encoding.empty()) {
-        return base::marked_to_utf8(bytes);
-    }
     const std::string_view declared = declared_encoding(bytes);
-    const auto declares = [declared](std::string_view prefix) {
-        return std::equal(prefix.begin(), prefix.end(), declared.begin(),
-            declared.begin() + static_cast<std::ptrdiff_t>(std::min(prefix.size(), declared.size())),
-            [](char a, char b) { return a == (b >= 'a' && b <= 'z' ? b - 'a' + 'A' : b); });
-    };
-    if (declared.empty() || declares("UTF")) {
-        return std::string(bytes);
-    }
-    return base::convert_to_utf8(bytes, declared);
+    return declared.empty() || declared.starts_with("UTF") || declared.starts_with("utf")
+               ? base::marked_to_utf8(bytes)
+               : base::convert_to_utf8(bytes, declared);
 }
 
 }  // namespace

@@ -25,9 +25,9 @@ namespace fulmar::instructions {
 [[nodiscard]] std::int64_t request_alone(bool is_eager, Reads reads);
 /// The same as sequence(), until a backup has written all of them.
 [[nodiscard]] std::int64_t back_up();
-/// Single messages from a gateway to an application and back, in a cluster of this level. It prints the hops
-/// of each, and callgrind dumps each turn (series.py). At the level of inboxes, the gateway gets its inbox.
-void pass_in_series(int level);
+/// Single messages from a gateway to an application and back. It prints the hops
+/// of each, and callgrind dumps each turn (series.py).
+void pass_in_series(bool has_inbox);
 /// Records through the rings between threads.
 std::int64_t pass_rings();
 

@@ -27,15 +27,14 @@ def main() -> int:
         return 77
     runs = [callgrind('*::measured_*', [sys.argv[1], str(orders)]) for orders in ORDERS]
     (_, few), (_, many) = runs
-    _, full = callgrind('*::measured_*', [sys.argv[1], str(ORDERS[0]), 'full'])
     print(f'instructions of a comparison with {ORDERS[0]:,} and {ORDERS[1]:,} open orders')
     for way, name in WAYS.items():
         print(f'  {name:<24} {few[way]:>9} {many[way]:>9}')
-    print(f'  {"by state_hash":<24} {full["index"]:>9}')
+    print(f'  {"by state_hash":<24} {few["full"]:>9}')
     if any(abs(many[way] - few[way]) > few[way] * TOLERANCE for way in WAYS):
         print(f'they differ by more than {TOLERANCE:.0%}. Find what grows with callgrind_annotate.')
         return 1
-    if any(compared != len(WAYS) for compared, _ in runs) or full['index'] < 10 * few['index']:
+    if any(compared != len(WAYS) for compared, _ in runs) or few['full'] < 10 * few['index']:
         print('a comparison was left out, or was not counted')
         return 1
     return 0

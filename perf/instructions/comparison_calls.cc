@@ -1,6 +1,5 @@
 // A replica of the example exchange compares its state, in each of the three ways (comparison.py).
-// usage: comparison_calls OPEN_ORDERS [full]. It prints the number of hashes that it has compared.
-// With `full` it takes state_hash, as it does below level 4. Only the first comparison counts then.
+// usage: comparison_calls OPEN_ORDERS. It prints the number of hashes that it has compared.
 #include <cstdio>
 #include <string>
 
@@ -23,8 +22,7 @@ constexpr std::uint64_t kInterval = 1 << 17;
 
 class Scene {
   public:
-    explicit Scene(bool is_running) {
-        replica_.states().allow_running_hashes(is_running);
+    Scene() {
         replica_.rules().set_application(1);
         replica_.states().compare_by_time([] { return Instant{}; });
         open("engine", SourceKind::kGroup);
@@ -67,6 +65,7 @@ class Scene {
     void apply(const Entry& entry) {
         FULMAR_ASSERT(host_.apply(entry, host_.position() + 1), "the entry follows the last one");
     }
+    [[nodiscard]] std::uint64_t full_hash() const { return engine_.state_hash(); }
     [[nodiscard]] std::uint64_t index() const { return host_.index(); }
     [[nodiscard]] std::uint64_t equal_at() const { return replica_.agreement().equal_at(); }
 
@@ -103,6 +102,9 @@ int compare(Scene& scene, const Entry& cause) {
 [[gnu::noinline]] int measured_index(Scene& scene) {
     return compare(scene, scene.tick());
 }
+[[gnu::noinline]] std::uint64_t measured_full(const Scene& scene) {
+    return scene.full_hash();
+}
 [[gnu::noinline]] int measured_time(Scene& scene) {
     return compare(scene, scene.tick(TimedStates::kPeriod));
 }
@@ -114,7 +116,7 @@ int compare(Scene& scene, const Entry& cause) {
 
 int main(int argc, char** argv) {
     using namespace fulmar::instructions;
-    Scene scene(argc == 2);
+    Scene scene;
     const auto orders = static_cast<std::uint32_t>(argc > 1 ? std::stoul(argv[1]) : 0);
     for (std::uint32_t account = 0; account < orders; ++account) {
         scene.buy(account);
@@ -130,5 +132,5 @@ int main(int argc, char** argv) {
     compared += measured_time(scene);
     scene.buy(0);
     compared += measured_snapshot(scene);
-    std::printf("%d\n", compared);
+    std::printf("%d\n", measured_full(scene) != 0 ? compared : 0);
 }

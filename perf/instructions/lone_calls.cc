@@ -30,9 +30,10 @@ class LoneRequests {
         : is_eager_(is_eager),
           members_(machine_, true, {.flush = [this](int id) { machine_.driver(id).flush_inline(); }}),
           client_(machine_.connect(kRequester)),
-          requester_(
-              {.sequencer = options_at(kRequester), .name = "gateway", .application = "echo", .reads = reads},
-              1) {
+          requester_({.sequencer = options_at(kRequester),
+              .name = "gateway",
+              .application = "echo",
+              .reads = reads}) {
         int leader = 0;
         while (!members_.at(leader).leads()) {
             leader = (leader + 1) % kMembers;

@@ -36,14 +36,14 @@ int main(int argc, char** argv) {
         messages = sequence_to_inbox(std::stoi(argv[1] + std::string_view("inbox-").size()));
     } else if (what == "backup") {
         messages = back_up();
-    } else if (what == "series-2" || what == "series-3" || what == "series-5") {
-        pass_in_series(what.back() - '0');
+    } else if (what == "series-feed" || what == "series-inbox") {
+        pass_in_series(what == "series-inbox");
         return 0;
     } else {
         std::fputs(
             "usage: hot_paths build|exclusive|shared|idle-0|idle-100|idle-1000|rings|cluster|sequencer|sequencer-16|"
             "sequencer-backup|sequencer-jumbo|lone|lone-eager|lone-inbox|inbox-0|inbox-1|inbox-1000|backup|"
-            "series-2|series-3|series-5\n",
+            "series-feed|series-inbox\n",
             stderr);
         return 2;
     }

@@ -23,7 +23,6 @@ inline constexpr int kMembers = 3;
 inline constexpr const char* kIngress = "0=10.77.0.1:20000,1=10.77.0.2:20000,2=10.77.0.3:20000";
 
 struct MemberSetup {
-    cluster::Level level = cluster::kNewestLevel;
     std::int32_t mtu = Machine::kMtu;
     /// Member::Ports::flush, for the member with this id. It may be empty.
     std::function<void(int id)> flush{};
@@ -69,7 +68,6 @@ class MemberHost {
         cluster::MemberOptions options;
         options.id = id;
         options.may_found = true;
-        options.first_level = setup.level;
         options.log_mtu = setup.mtu;
         if (is_sequencer) {
             sequencer::install(options, {});

@@ -3,11 +3,11 @@
 
 Three members in `memory` without a key, the gateway and the application each have a driver on a virtual network. They
 move in steps, so that a packet takes one step (series_calls.cc). The hops are the steps until the gateway has its answer.
-At level 5 the gateway gets its inbox from the leader. At the other levels it reads the feed.
+The gateway gets its inbox from the leader, or reads the feed.
 
 In each step one process carries the message on. Its turn counts from the poll of its driver until its first packets have
 left, or until the gateway's handler has the answer. Of two followers, the slower one counts. The virtual network's own
-instructions are included. The figure is the median of 21 messages. It is judged only at level 3, in a build with a baseline.
+instructions are included. The figure is the median of 21 messages. It is judged only in a build with a baseline.
 
 usage: series.py HOT_PATHS
 exit status: 0 within the bounds, 1 beyond one, 77 valgrind is missing
@@ -26,24 +26,23 @@ import tempfile
 
 from count import BASELINE, build_of
 
-# By the cluster's level: who carries the message in each step, and the most instructions.
-BOUNDS: dict[int, tuple[list[str], int | None]] = {
-    5: (['gateway', 'leader', 'follower', 'application', 'leader', 'follower', 'leader', 'gateway'], 45_000),
-    3: (['gateway', 'leader', 'follower', 'application', 'leader', 'follower', 'gateway'], 35_000),
-    2: (['gateway', 'leader', 'follower', 'leader', 'application', 'leader', 'follower', 'leader', 'gateway'], None),
+# By what the gateway reads: who carries the message in each step, and the most instructions.
+BOUNDS: dict[str, tuple[list[str], int]] = {
+    'inbox': (['gateway', 'leader', 'follower', 'application', 'leader', 'follower', 'leader', 'gateway'], 45_000),
+    'feed': (['gateway', 'leader', 'follower', 'application', 'leader', 'follower', 'gateway'], 35_000),
 }
 
 
-def trace(hot_paths: str, level: int) -> tuple[list[int], dict[tuple[int, int, str], int]]:
+def trace(hot_paths: str, reads: str) -> tuple[list[int], dict[tuple[int, int, str], int]]:
     """Returns each message's hops, and the instructions by message, step and role."""
     with tempfile.TemporaryDirectory() as scratch:
         out = pathlib.Path(scratch, 'out')
         plain = {name: value for name, value in os.environ.items() if name != 'MALLOC_PERTURB_'}
         run = subprocess.run(['valgrind', '--tool=callgrind', f'--callgrind-out-file={out}', '--combine-dumps=yes',
-                              '--dump-line=no', '--instr-atstart=no', hot_paths, f'series-{level}'],
+                              '--dump-line=no', '--instr-atstart=no', hot_paths, f'series-{reads}'],
                              env=plain, capture_output=True, text=True, check=False)
         if run.returncode != 0:
-            sys.exit(f'series-{level} failed under callgrind:\n{run.stderr}')
+            sys.exit(f'series-{reads} failed under callgrind:\n{run.stderr}')
         dumps = re.findall(r'^desc: Trigger: Client Request: turn$.*?^totals: (\d+)', out.read_text(), re.M | re.S)
     turns = re.findall(r'^turn (\d+) (\d+) (\w+) (\d+)$', run.stdout, re.M)
     by_process: collections.Counter[tuple[str, ...]] = collections.Counter()
@@ -56,20 +55,19 @@ def trace(hot_paths: str, level: int) -> tuple[list[int], dict[tuple[int, int, s
     return [int(hops) for hops in re.findall(r'^hops (\d+)$', run.stdout, re.M)], by_role
 
 
-def check(hot_paths: str, level: int, judges_instructions: bool) -> bool:
-    path, bound = BOUNDS[level]
-    hops, turns = trace(hot_paths, level)
+def check(hot_paths: str, reads: str, judges_instructions: bool) -> bool:
+    path, bound = BOUNDS[reads]
+    hops, turns = trace(hot_paths, reads)
     if set(hops) != {len(path) - 1}:
-        print(f'level {level}: the messages take {hops} hops, and each should take {len(path) - 1}')
+        print(f'{reads}: the messages take {hops} hops, and each should take {len(path) - 1}')
         return False
     messages = [[turns[message, step, role] for step, role in enumerate(path)] for message in {key[0] for key in turns}]
     median = statistics.median_low(sum(steps) for steps in messages)
     shares = next(steps for steps in messages if sum(steps) == median)
-    bound = bound if judges_instructions else None
-    verdict = f'of {bound} at most' if bound else 'not judged'
-    print(f'level {level}: {hops[0]} hops and {median} instructions in series, {verdict}')
+    verdict = f'of {bound} at most' if judges_instructions else 'not judged'
+    print(f'{reads}: {hops[0]} hops and {median} instructions in series, {verdict}')
     print('  ' + ', '.join(f'{role} {count}' for role, count in zip(path, shares)))
-    return bound is None or median <= bound
+    return not judges_instructions or median <= bound
 
 
 def main() -> int:
@@ -80,7 +78,7 @@ def main() -> int:
         print('valgrind is not installed; run scripts/setup')
         return 77
     has_baseline = build_of(hot_paths) in json.loads(BASELINE.read_text(encoding='utf-8'))
-    results = [check(hot_paths, level, has_baseline) for level in BOUNDS]
+    results = [check(hot_paths, reads, has_baseline) for reads in BOUNDS]
     return 0 if all(results) else 1
 
 

@@ -11,9 +11,7 @@ namespace {
 
 class Steps {
   public:
-    explicit Steps(cluster::Level level)
-        : rig_(1, false, {.level = level, .flush = [this](int id) { flush(id); }},
-              {.reads = level >= cluster::Level::kInbox ? Reads::kInbox : Reads::kFeed}) {
+    explicit Steps(Reads reads) : rig_(1, false, {.flush = [this](int id) { flush(id); }}, {.reads = reads}) {
         is_open_ = true;
     }
 
@@ -123,11 +121,11 @@ class Steps {
 
 }  // namespace
 
-void pass_in_series(int level) {
+void pass_in_series(bool has_inbox) {
     constexpr int kWarmUp = 20;
     constexpr int kRounds = 21;
     CALLGRIND_STOP_INSTRUMENTATION;
-    Steps steps(static_cast<cluster::Level>(level));
+    Steps steps(has_inbox ? Reads::kInbox : Reads::kFeed);
     for (int round = 0; round < kWarmUp; ++round) {
         (void)steps.pass(false);
         steps.rest(20, milliseconds(1));

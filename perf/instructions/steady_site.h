@@ -124,10 +124,9 @@ class SteadySite {
             : client(own_client),
               channel(options_at(party).channel),
               requester({.sequencer = options_at(party),
-                            .name = "gateway-" + std::to_string(party),
-                            .application = "echo",
-                            .reads = party == kFirstGateway ? Reads::kFeed : Reads::kInbox},
-                  static_cast<std::uint64_t>(party)) {}
+                  .name = "gateway-" + std::to_string(party),
+                  .application = "echo",
+                  .reads = party == kFirstGateway ? Reads::kFeed : Reads::kInbox}) {}
 
         Client& client;
         std::string channel;

@@ -66,6 +66,8 @@ DPDK_ROOMS = ('pmd_glue', 'drivers/packet_dpdk', 'tests/dpdk', 'perf/micro', 'pe
 URING_ROOMS = ('drivers/storage_file', 'perf/micro/socket_relay.cc')
 # Calls that a sans-IO module may not make: clocks, files, sockets, threads.
 IO_HEADERS = re.compile(r'^(sys/socket|sys/mman|fcntl|unistd|pthread|netinet/.*|arpa/.*)\.h$|^(thread|fstream|iostream|chrono)$')
+# These files use only the pure functions of such a header.
+PURE_USES = {('lib/port/endpoint.cc', 'arpa/inet.h'), ('lib/base/utc_text.cc', 'chrono')}
 # Only start_thread() keeps the program's signals away from a new thread.
 THREAD_START = re.compile(r'std::j?thread( \w+)?[({]|thread_\(\s*\[|pthread_create|std::async')
 # Each of these folders may include the rest of sequencer/client, which includes neither.
@@ -102,7 +104,7 @@ def violations(root: pathlib.Path):
             module = module_of('/'.join(parts[1:]))
             if module == 'sequencer/client' and any(header.startswith(side) and side not in relative for side in CLIENT_SIDES):
                 yield f'{relative}: includes {header}; what gateways and replicas share belongs in sequencer/client itself'
-            if IO_HEADERS.match(header):
+            if IO_HEADERS.match(header) and (relative, header) not in PURE_USES:
                 yield f'{relative}: includes {header}; lib/ has no sockets, files, threads or clocks'
             if kind == '"' and '/' in header:
                 target = module_of(header)

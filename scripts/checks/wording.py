@@ -27,7 +27,7 @@ MANUAL = {
 }
 ONLY_IN_UPGRADING = {
     r'(?=[0-9a-f]*[a-f])(?=[0-9a-f]*\d)[0-9a-f]{7,40}': 'what the user sees, and no commit,',
-    r'levels?|(?:older|earlier)\s+(?:releases?|members?|programs?|tools?|Fulmar)': 'a step in reference/older-releases.md',
+    r'levels?|(?:older|earlier)\s+(?:releases?|members?|programs?|tools?|Fulmar)': 'a step in CHANGELOG.md',
 }
 PRODUCT = ('lib', 'drivers', 'pmd_glue', 'apps', 'perf', 'scripts')
 LITERAL = r'"(?:[^"\\\n]|\\.)*"'
@@ -75,7 +75,7 @@ def rules_for(root: pathlib.Path, path: pathlib.Path) -> dict[str, str]:
     is_manual = path == root / 'README.md' or (path.suffix == '.md' and root / 'apps/manual' in path.parents)
     if not is_manual or path.read_text().startswith('<!-- scripts/packaging/reference.py'):
         return WRONG
-    return WRONG | MANUAL | ({} if path.name in ('upgrading.md', 'older-releases.md') else ONLY_IN_UPGRADING)
+    return WRONG | MANUAL | ({} if path.name == 'upgrading.md' else ONLY_IN_UPGRADING)
 
 
 def findings(root: pathlib.Path) -> Iterator[str]:

@@ -1,4 +1,4 @@
-// Where the order ends, among members that are behind or of an older version.
+// Where the order ends, among members that are behind.
 #include "sequencer/client/end_check.h"
 
 #include "cluster/end_schema.h"
@@ -26,34 +26,15 @@ void let_confirm(VisitStage& stage, int leader, std::int64_t position, std::int6
 
 }  // namespace
 
-TEST_CASE("end check: older followers do not hide a leader that can confirm the end") {
+TEST_CASE("end check: followers that cannot answer do not hide a leader that can confirm the end") {
     for (int leader = 0; leader < 3; ++leader) {
         VisitStage stage(3);
         let_confirm(stage, leader, 640, 1);
         VisitingProcess process(stage);
         sequencer::EndCheck end(*process.visitor);
         REQUIRE(stage.run_until([&] { return end.poll(process.client->now()); }, seconds(1)));
-        CHECK(end.is_confirmed());
         CHECK(end.position() == 640);
     }
-}
-
-TEST_CASE("end check: an older leader says how far it is, which is not confirmed") {
-    VisitStage stage(3);
-    stage.set_leader(1);
-    for (const auto& member : stage.member_list) {
-        member->on_visit = [position = member->options().id == 1 ? 640 : 64](cluster::Visit& visit) {
-            if (sbe::Decoder<sequencer::Locate>::decode(visit.request())) {
-                visit.answer(cluster::encode_visit<sequencer::Found>(
-                    [&](sbe::Encoder<sequencer::Found>& found) { found.set<"endPosition">(position); }));
-            }
-        };
-    }
-    VisitingProcess process(stage);
-    sequencer::EndCheck end(*process.visitor);
-    REQUIRE(stage.run_until([&] { return end.poll(process.client->now()); }, seconds(1)));
-    CHECK_FALSE(end.is_confirmed());
-    CHECK(end.position() == 640);
 }
 
 TEST_CASE("end check: a reader soon leaves its own machine's member if that stands still") {

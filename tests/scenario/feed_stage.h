@@ -24,6 +24,7 @@
 #include "sequencer/leader/feed_publisher.h"
 #include "sequencer/leader/feed_replays.h"
 #include "sequencer/order/feed.h"
+#include "sequencer/order/place_schema.h"
 #include "tests/sim/node.h"
 #include "tests/sim/world.h"
 #include "tests/unit/cluster_log/log_rig.h"
@@ -115,12 +116,10 @@ class FeedMember final : public sim::Actor {
         replays.reset();
         visits.reset();
         const cluster::Secret draw{static_cast<std::byte>(options_.id), static_cast<std::byte>(++keys_)};
-        if (has_visits) {
-            visits = std::make_unique<cluster::VisitServer>(
-                options_, *client_, draw, [this](cluster::Visit& visit) { on_visit(visit); });
-        }
+        visits = std::make_unique<cluster::VisitServer>(
+            options_, *client_, draw, [this](cluster::Visit& visit) { on_visit(visit); });
         replays = std::make_unique<sequencer::FeedReplays>(
-            options_, *client_, log_.hub(), *log_.store, has_visits ? visits->tickets() : no_tickets_);
+            options_, *client_, log_.hub(), *log_.store, visits->tickets());
     }
 
     /// Messages of the script that are to be in the log.
@@ -135,8 +134,13 @@ class FeedMember final : public sim::Actor {
     std::unique_ptr<sequencer::FeedPublisher> feed;
     std::unique_ptr<sequencer::FeedReplays> replays;
 
-    bool has_visits = true;  ///< false: it is of an older version
-    std::function<void(cluster::Visit&)> on_visit = [](cluster::Visit&) {};
+    std::function<void(cluster::Visit&)> on_visit = [](cluster::Visit& visit) {
+        // All logs have one script, so a reader's history always passes.
+        if (sbe::Decoder<sequencer::CheckHistory>::decode(visit.request())) {
+            visit.answer(cluster::encode_visit<sequencer::HistoryChecked>(
+                [](auto&) {}, sbe::encoded_length<sequencer::HistoryChecked>));
+        }
+    };
     std::function<int(Instant)> on_turn;
     std::unique_ptr<cluster::VisitServer> visits;
 
@@ -177,7 +181,6 @@ class FeedMember final : public sim::Actor {
     std::unique_ptr<cluster::SubscriptionGroup> ingress_;
     std::uint64_t written_ = 0;
     int keys_ = 0;
-    const cluster::VisitTickets no_tickets_{false, {}};
 };
 
 /// Compares what it reads with the script. Each term's first message is its leader's.

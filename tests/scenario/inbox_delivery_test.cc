@@ -115,22 +115,6 @@ TEST_CASE_FIXTURE(InboxScene, "inbox: a gateway without a bookmark gets nothing 
     CHECK(traffic.fetches == 0);
 }
 
-TEST_CASE("inbox: below level 5 a gateway selects its inbox from the feed") {
-    InboxScene scene({.level = cluster::Level::kRepair});
-    Desk& desk = scene.open();
-    Desk& subscriber = scene.open({.name = "subscriber", .reads = Reads::kInboxAndPublished});
-    Desk& publisher = scene.open({.name = "publisher"});
-    publisher.ask(5, 64, true);
-    scene.settle(publisher);
-    for (Desk* each : {&desk, &subscriber}) {
-        each->ask(1);
-        scene.settle(*each);
-    }
-    CHECK(desk.published == 0);
-    CHECK(subscriber.published == 5);
-    CHECK(scene.traffic.fetches == 0);
-}
-
 TEST_CASE("inbox: a long request without space is refused, and later requests go on") {
     InboxScene scene({.log_term_length = 1024 * 1024});
     Desk& desk = scene.open();
@@ -160,17 +144,6 @@ TEST_CASE("inbox: a long request without space is refused, and later requests go
     CHECK(heard[0].find(where) != std::string::npos);
     CHECK(heard[2].size() == 16);
     CHECK(desk.core->writer().session_id() == session);
-}
-
-TEST_CASE("inbox: below level 5 a reader of the feed still gets all of it") {
-    InboxScene scene({.level = cluster::Level::kRepair});
-    Desk& desk = scene.open({.name = "desk", .reads = Reads::kFeed});
-    Desk& other = scene.open({.name = "other"});
-    other.ask(5);
-    scene.settle(other);
-    // Only the feed has what another gateway sends to everybody.
-    scene.await(desk, &Desk::published, 5);
-    CHECK(scene.traffic.fetches == 0);
 }
 
 TEST_CASE_FIXTURE(

@@ -1,4 +1,4 @@
-// Requesters that share a name. From the level of inboxes on, the leader picks a free number for each.
+// Requesters that share a name. The leader picks a free number for each.
 #include <algorithm>
 #include <map>
 #include <optional>
@@ -13,9 +13,7 @@ namespace {
 
 struct Sharer final : sim::SimProcess::Life {
     Sharer(Client& client, const SequencerOptions& where) {
-        gateway
-            .emplace(RequesterOptions{.sequencer = where, .name = "web", .shares_name = true},
-                static_cast<std::uint64_t>(client.next_correlation_id()))
+        gateway.emplace(RequesterOptions{.sequencer = where, .name = "web", .shares_name = true})
             .use(client, where.channel);
     }
     int poll(Instant now) override { return gateway && !is_paused ? gateway->poll(now) : 0; }
@@ -105,13 +103,6 @@ TEST_CASE_FIXTURE(SharingScene, "shared names: one that cannot open does not nam
     const Sharer& sharer = start_sharer();
     REQUIRE(run_until([&] { return !sharer.gateway->why_closed().empty(); }, seconds(1)));
     CHECK(sharer.gateway->why_closed().find("'web' is waiting") != std::string::npos);
-}
-
-TEST_CASE("shared names: below level 5 each one tries names until it finds a free one") {
-    SharingScene scene(InboxSetup{.level = cluster::Level::kRepair});
-    const std::int64_t before = scene.newest_session();
-    (void)scene.open_together(4);
-    CHECK(scene.newest_session() - before > 4);
 }
 
 }  // namespace

@@ -61,7 +61,6 @@ struct InboxSetup {
     sim::Scheduler::Pace pace{microseconds(20), milliseconds(2)};
     std::int32_t log_term_length = 256 * 1024;  ///< A segment is as long.
     std::int64_t log_max = sequencer::LeaderOptions{}.log_max;
-    cluster::Level level = cluster::kNewestLevel;
     bool has_application = true;
 };
 
@@ -73,7 +72,6 @@ class InboxScene : public SequencerStage {
                   options.election_timeout = milliseconds(120);
                   options.heartbeat_interval = milliseconds(25);
                   options.log_term_length = options.segment_length = setup.log_term_length;
-                  options.first_level = setup.level;
                   sequencer::install(options, {.log_max = setup.log_max, .recovery_time = seconds(10)});
               }),
           beside((leader() + 1) % kMembers) {

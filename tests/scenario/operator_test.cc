@@ -135,13 +135,12 @@ TEST_CASE_FIXTURE(OperatorScene, "operator: a follower returns its leader's answ
     CHECK(count == kMembers);
 }
 
-TEST_CASE_FIXTURE(
-    OperatorScene, "operator: an older replica's index from before a restore hides no exception") {
+TEST_CASE_FIXTURE(OperatorScene, "operator: a replica's index from before a restore hides no exception") {
     const int machine = follower();
     auto& connection = open_local(machine);
     Gateway::Core gateway(client(), {.sequencer = options_at(machine), .name = "desk"});
     REQUIRE(gateway.await_opening());  // The order has an index now.
-    const sequencer::BuildReport build{.is_told = true, .versions = {1, 1}};
+    const sequencer::BuildReport build{.versions = {1, 1}};
     sequencer::ReplicaHeartbeat stale{
         .name = "engine", .replica = "a", .instance = 1, .version = 1, .build = build};
     REQUIRE(tell(stale, machine));

@@ -59,7 +59,7 @@ struct RemindingReplica final : sim::SimProcess::Life {
 };
 
 struct Teller final : sim::SimProcess::Life {
-    Teller(Client& client, const RequesterOptions& options) : gateway(with_reminders(options), 1) {
+    Teller(Client& client, const RequesterOptions& options) : gateway(with_reminders(options)) {
         gateway.use(client, options.sequencer.channel);
     }
     int poll(Instant now) override {
@@ -340,7 +340,7 @@ TEST_CASE_FIXTURE(RequesterScene, "requester: its end sends the requests that wa
     start_replica();
     const auto client = connect(kClients);
     std::optional<sequencer::LastingGateway> gateway;
-    gateway.emplace(RequesterOptions{.sequencer = listed, .name = "teller"}, 1).use(*client, listed.channel);
+    gateway.emplace(RequesterOptions{.sequencer = listed, .name = "teller"}).use(*client, listed.channel);
     const auto has_opened = [&] {
         (void)(client->poll() + gateway->poll(client->now()));
         return gateway->has_opened();

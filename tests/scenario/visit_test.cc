@@ -1,5 +1,4 @@
-// Visitors ask members that lead, lag, restart, die, want a login, or are of an older version.
-#include "sequencer/client/replica/heartbeat_sender.h"
+// Visitors ask members that lead, lag, restart, die, or want a login.
 #include "tests/scenario/visit_stage.h"
 
 using namespace fulmar;
@@ -219,66 +218,5 @@ TEST_CASE("visits: a member that lacks the others' logins sends each visitor on"
     REQUIRE(process.call(VisitTarget::member(0)).is_ok());
     stage.member(0).visits->tickets().set_closed(true);
     CHECK(mentions(process.call(VisitTarget::member(0), "?", milliseconds(300)), "lacks the logins"));
-    CHECK(process.call({}).member == 1);
-}
-
-TEST_CASE("visits: older members are told from members that are down, and an upgrade is noticed") {
-    VisitStage stage(2);
-    stage.member(0).has_visits = false;
-    stage.kill(1);
-    VisitingProcess process(stage);
-    CHECK(process.call({}).fault == VisitFault::kUnsupported);
-    CHECK(process.took < milliseconds(1300));
-    CHECK(process.call(VisitTarget::leader()).fault == VisitFault::kUnsupported);
-    CHECK(process.took < milliseconds(5));
-    CHECK(mentions(process.call(VisitTarget::member(1), "?", milliseconds(300)), "cannot be reached"));
-
-    stage.member(0).has_visits = true;
-    stage.member(0).draw_new_key();
-    stage.run_for(milliseconds(300));
-    CHECK(process.call({}).is_ok());
-}
-
-TEST_CASE("visits: a member does not seem to be older while shared memory is nearly full") {
-    for (std::int64_t room = 0; room <= 1024 * 1024; room += 64 * 1024) {
-        CAPTURE(room);
-        VisitStage stage(1);
-        VisitingProcess process(stage);
-        drivers::HeapMemoryMap& memory = stage.last_node().memory();
-        memory.set_space_max(INT64_MAX - memory.usable_space("") + room);
-        CHECK(process.call({}, "?", milliseconds(1500)).fault != VisitFault::kUnsupported);
-    }
-}
-
-TEST_CASE("visits: a replica that awaits a switch waits for a leader that seems to be older") {
-    VisitStage stage(1);
-    stage.member(0).has_visits = false;
-    VisitingProcess process(stage);
-    for (const bool waits : {false, true}) {
-        sequencer::HeartbeatSender sender(*process.visitor, waits);
-        bool is_answered = false;
-        process.on_turn = [&](Instant now) {
-            if (sender.is_due(now)) {
-                sender.send(now, as_vector("?"));
-            }
-            is_answered |= sender.poll(now).has_value();
-            return 0;
-        };
-        stage.run_for(seconds(3));
-        process.on_turn = {};
-        CHECK(is_answered != waits);
-        CHECK(sender.why_waiting().find("older version") != std::string::npos);
-    }
-}
-
-TEST_CASE("visits: in a mixed cluster only requests to an older leader are unsupported") {
-    VisitStage stage(2);
-    answer_only_as_leader(stage);
-    stage.member(0).has_visits = false;
-    stage.set_leader(0);
-    VisitingProcess process(stage);
-    CHECK(process.call(VisitTarget::leader()).fault == VisitFault::kUnsupported);
-    stage.set_leader(1);
-    CHECK(process.call(VisitTarget::leader()).member == 1);
     CHECK(process.call({}).member == 1);
 }

@@ -25,10 +25,7 @@ class RequesterLife final : public SimProcess::Life {
     };
 
     RequesterLife(Client& client, Options options, std::uint64_t seed, RequestLedger& ledger)
-        : options_(std::move(options)),
-          ledger_(ledger),
-          draws_(seed, 83),
-          gateway_(options_.requester, seed) {
+        : options_(std::move(options)), ledger_(ledger), draws_(seed, 83), gateway_(options_.requester) {
         gateway_.use(client, options_.requester.sequencer.channel);
     }
 

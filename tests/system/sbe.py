@@ -102,7 +102,7 @@ class Decode(SystemTest):
                                'position': len(first)})
 
     def test_digits_as_windows_saves_them(self):
-        process = self.decode('--hex', self.write('digits', f'\ufeff{ping(3).hex()}\r\n'.encode()))
+        process = self.decode('--hex', self.write('digits', f'\ufeff{ping(3).hex()}\r\n\r\n'.encode()))
         self.assertEqual(json_lines(process.stdout)[0].get('fields'), {'n': 3}, process.output())
 
     def test_stdin_and_summary(self):

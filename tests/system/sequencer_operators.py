@@ -1,6 +1,5 @@
 """What operators see of a sequencer, and do to it."""
 import json
-import os
 import signal
 
 from harness import FULMAR, await_that, main, run
@@ -158,27 +157,6 @@ class SequencerOperators(SequencerTest):
         self.assertEqual(kept(), [])
         writer.child.send_signal(signal.SIGCONT)
         await_that(kept, "the standby's snapshot", 30)
-
-    def test_an_admin_has_applications_store_snapshots_at_the_first_level(self):
-        self.members_with_operator(3, level=1)
-        trader, operator = (['--credentials-file', self.login(name)] for name in ('trader', 'operator'))
-        folders = {name: f'{self.scratch}/{name}' for name in ('a', 'b')}
-        for name, folder in folders.items():
-            self.peer('count', '--replica', name, '--snapshots', folder, *trader).await_line('live at index', 30)
-        gateway = self.peer('ask', '--count', 1000, *trader)
-        self.assertEqual(gateway.wait(60), 0, gateway.output())
-        before = self.source('asker')['index']
-        for args, stored in ((('counter', 'a'), {'a': 1, 'b': 0}), ((), {'a': 2, 'b': 1})):
-            self.assert_done(self.control('snapshot', *args, *operator))
-            files = {name: os.listdir(folder) for name, folder in folders.items()}
-            self.assertEqual({name: len(names) for name, names in files.items()}, stored)
-        for names in files.values():
-            self.assertGreaterEqual(int(min(names).removeprefix('snapshot-')), before)
-        order = self.control('log', '--end', *trader)
-        self.assertIn('take snapshot of counter replica b', order.stdout)
-        unknown = self.control('snapshot', 'countr', *operator)
-        self.assertEqual(unknown.returncode, 1)
-        self.assert_one_line(unknown, "nobody has written as 'countr'")
 
     def test_a_name_belongs_to_the_principal_that_wrote_under_it_first(self):
         self.members_with_operator(3)

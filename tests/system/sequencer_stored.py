@@ -51,7 +51,7 @@ class StoredSequencer(SequencerTest):
         # The one replica has answers that nobody sent; the other one begins before those questions.
         answered = self.source('counter')['sequence']
         for name in ('c', 'a'):
-            replica = self.peer('count', '--replica', name, '--snapshots', f'{self.stored}/{name}')
+            replica = self.peer('count', '--replica', name, '--no-await-switch', '--snapshots', f'{self.stored}/{name}')
             replica.await_line('live at index', 30)
             await_that(lambda: self.source('counter')['sequence'] == answered + 3, 'the answers that were kept', 30)
         gateway = self.peer('ask', '--count', 5)

@@ -250,26 +250,6 @@ class Switches(SequencerTest):
         self.assertEqual(gateway.wait(), 0)
         await_that(lambda: not self.source('counter')['optional'], 'it is required again')
 
-    def test_a_lower_level_has_neither(self):
-        self.members(level=2)
-        self.live('1,2', 'a')
-        self.refused('fulmar cluster upgrade', 'switch', '--to', 2)
-        self.refused('fulmar cluster upgrade', 'skip', 5)
-        self.assertEqual(self.ask(), '1 v1')
-        self.do('cluster', 'upgrade')
-        self.assertEqual((self.switch(2), self.ask()), ('in place', '2 v2'))
-
-    def test_a_waiting_version_does_not_become_active_by_registering_first_after_an_upgrade(self):
-        self.members(level=1, **{'session-timeout': '60s'})
-        old = self.live('1,1', 'old')
-        self.ask()
-        os.kill(old.pid, signal.SIGSTOP)
-        self.do('cluster', 'upgrade')
-        new = self.begin('2,2', 'new', '--await-switch')
-        await_that(lambda: 'have not told their version' in new.stderr, 'it waits for the old version', 30, new)
-        os.kill(old.pid, signal.SIGCONT)
-        self.assertEqual(self.ask(), '2 v1')
-
     def test_a_standby_whose_output_nobody_has_compared_lets_the_writer_hand_over(self):
         self.members(**{'session-timeout': '60s'})
         writer = self.live('1,1', 'writer')

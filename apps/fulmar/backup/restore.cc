@@ -3,7 +3,6 @@
 
 #include <algorithm>
 #include <cerrno>
-#include <charconv>
 #include <filesystem>
 #include <fmt/format.h>
 #include <map>
@@ -21,6 +20,7 @@
 #include "apps/fulmar/work_progress.h"
 #include "backup/restore_room.h"
 #include "backup/restore_survey.h"
+#include "base/parse.h"
 #include "drivers/archive_runtime/directory_lock.h"
 #include "drivers/files/own_files.h"
 #include "drivers/memory_map/user_path.h"
@@ -48,9 +48,8 @@ struct RestoreOptions {
 Result<RestoredMember> parse_restored_member(std::string_view word) {
     RestoredMember member;
     const std::string_view id = word.substr(0, word.find('='));
-    const auto parsed = std::from_chars(id.data(), id.data() + id.size(), member.id);
-    if (parsed.ec != std::errc{} || parsed.ptr != id.data() + id.size() || id.size() + 1 >= word.size() ||
-        member.id < 0 || member.id >= raft::kGivenUpIds) {
+    if (!base::parse_into(id, member.id) || id.size() + 1 >= word.size() || member.id < 0 ||
+        member.id >= raft::kGivenUpIds) {
         return fail(ErrorCode::kGeneric,
             fmt::format(
                 "--member: '{}' is not a member's id and directory: write it as 0=/var/lib/fulmar/node",

@@ -83,11 +83,6 @@ std::vector<std::string> RestoreReport::next_steps() const {
     std::vector<std::string> steps{
         "If the new cluster replaces the old one, stop every old member, and never start it from its old directory. "
         "If it is only a copy to look at, leave the old cluster alone, and give the copy other addresses."};
-    if (cluster.is_sequencer) {
-        steps.emplace_back(
-            "If it replaces the old one, stop gateways and replicas of older versions, and empty their snapshot folders: "
-            "they cannot be told that the history has changed. Newer ones find that out by themselves.");
-    }
     steps.push_back(fmt::format(
         "Start {}, on any addresses. They need {}.", fmt::join(members, ", "), restored_settings(cluster)));
     steps.emplace_back("Start `fulmar backup run` with a new directory, and keep the old one.");

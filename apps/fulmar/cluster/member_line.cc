@@ -105,9 +105,8 @@ std::string own_view_note(const MemberStatus& status) {
     const std::int32_t leader = status->get<"leaderId">();
     const std::int32_t own = status->get<"memberId">();
     return fmt::format("this is the view of member {}, since {}", own,
-        leader < 0 || leader == own
-            ? std::string("no member serves clients")
-            : fmt::format("member {} does not answer: it is out of reach, or of an older version", leader));
+        leader < 0 || leader == own ? std::string("no member serves clients")
+                                    : fmt::format("member {} does not answer: it is out of reach", leader));
 }
 
 void print_outcome(const Common& common, const std::string& text, bool is_finished) {

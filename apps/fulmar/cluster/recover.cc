@@ -169,8 +169,7 @@ void print_plan(
     }
     if (survivor.history.id().is_set()) {
         fmt::print(
-            "  a new history branches from history {}, and a sequencer's readers that are ahead of it are told so\n"
-            "  readers of older versions cannot be told: stop them first, and empty their snapshot folders\n",
+            "  a new history branches from history {}, and a sequencer's readers that are ahead of it are told so\n",
             to_string(survivor.history.id()));
     } else {
         fmt::print(

@@ -30,7 +30,7 @@ std::string_view word(const std::array<std::string_view, kSize>& words, Index in
     return static_cast<std::size_t>(index) < kSize ? words[static_cast<std::size_t>(index)] : "?";
 }
 
-/// A member of the configuration as the answering member sees it. An older member tells neither value.
+/// A member of the configuration as the answering member sees it.
 struct SeenMember {
     std::optional<Standing> standing;
     std::optional<std::int64_t> clock_difference_ns;
@@ -66,7 +66,7 @@ nlohmann::ordered_json members_json(const MemberStatus& status) {
     return members;
 }
 
-/// The member's own words lack the directory that a command needs, and an older member's also lack its id.
+/// The member's own words lack the directory that a command needs.
 std::string unreadiness_of(const MemberStatus& status, const health::Reader& reader) {
     const cluster::MemberHealth own = health_in(status);
     return config::with_directory(own.standing == Standing::kOtherDisk
@@ -108,9 +108,7 @@ nlohmann::ordered_json status_json(
         {"sessions", status->get<"sessions">()}, {"members", members_json(status)},
         {"differences", std::move(differences)}};
     object.update(troubles_json(troubles_in(status), reader));
-    if (status->acting_version() >= kHealthVersion) {
-        object.update(health_json(status, reader));
-    }
+    object.update(health_json(status, reader));
     object.update(history_json(status));
     object["zones"] = zones_json(zones);
     return object;
@@ -142,10 +140,6 @@ void print_members(const MemberStatus& status) {
 }
 
 void print_health(const MemberStatus& status, const health::Reader& reader) {
-    if (status->acting_version() < kHealthVersion) {
-        fmt::print("this member is of an older version, and does not report its health\n");
-        return;
-    }
     const cluster::MemberHealth own = health_in(status);
     const int bearable = own.failures_bearable;
     if (bearable > 0) {

@@ -10,7 +10,7 @@
 
 namespace fulmar::cli {
 
-/// Returns the ids of the configured members that have this standing. An older member tells of none.
+/// Returns the ids of the configured members that have this standing.
 [[nodiscard]] std::vector<std::int32_t> members_that_are(
     const MemberStatus& status, cluster::Standing standing);
 

@@ -7,7 +7,7 @@
 
 namespace fulmar::cli {
 
-/// Returns the keys to add to the status. A member of an older version is at level 1.
+/// Returns the keys to add to the status.
 [[nodiscard]] nlohmann::ordered_json history_json(const MemberStatus& status);
 void print_history(const MemberStatus& status, const health::Reader& reader);
 

@@ -8,7 +8,6 @@ namespace fulmar::cli {
 
 using operator_client::CallCause;
 using operator_client::CallResult;
-using operator_client::kHealthVersion;
 using operator_client::MemberAnswer;
 using operator_client::MemberStatus;
 using sequencer::StatusTopic;

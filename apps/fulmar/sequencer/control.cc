@@ -172,7 +172,7 @@ CLI::Option* add_name(CLI::App& verb, const char* what, std::string& name, const
     return verb.add_option(what, name, help)->check(check_name);
 }
 
-/// Says what a hand-over would not check, and returns that for JSON. An older leader cannot tell.
+/// Says what a hand-over would not check, and returns that for JSON.
 nlohmann::ordered_json warn_of_unchecked(ControlOptions& options) {
     const auto checked = give_command(options, ControlVerb::kPlanChecks);
     if (!checked || checked->unchecked.empty()) {
@@ -240,12 +240,7 @@ Status switch_version(ControlOptions& options, bool is_dry_run) {
 Status free_log(ControlOptions& options) {
     FULMAR_TRY_VOID(give_command(options, ControlVerb::kSnapshot));
     options.command.drops_earlier = true;
-    const auto done = give_command(options, ControlVerb::kDropSnapshot);
-    if (has_failed_by(done, CallCause::kLeaderOlder)) {
-        return fail(ErrorCode::kNotSupported,
-            "the snapshots are stored, but the leader is of an older version, which cannot drop the earlier ones: upgrade it");
-    }
-    FULMAR_TRY_VOID(done);
+    FULMAR_TRY_VOID(give_command(options, ControlVerb::kDropSnapshot));
     const std::string& name = options.command.name;
     print_outcome(options.common,
         (name.empty() ? "each application" : "'" + name + "'") +

@@ -9,7 +9,6 @@
 #include "apps/fulmar/stored/order_sources.h"
 #include "apps/fulmar/stream_options.h"
 #include "base/units.h"
-#include "cluster/end_schema.h"
 #include "config/advice_text.h"
 #include "drivers/memory_map/system_clock.h"
 #include "sequencer/client/end_check.h"
@@ -144,16 +143,12 @@ class LiveExport {
             return false;
         }
         // Writers may be faster than the export, so an event that is newer than the question counts too.
-        const bool seems_at_end =
-            reader.position() >= located.end.position &&
-            ((is_idle && reader.is_live()) || (!located.is_fallback && out_.time_ns() > asked_ns_));
+        const bool seems_at_end = reader.position() >= located.end.position &&
+                                  ((is_idle && reader.is_live()) || out_.time_ns() > asked_ns_);
         const bool is_last = ends_by(asked_ns_);
-        if (end_->poll(client_.now(), reader) && (end_->is_confirmed() || seems_at_end)) {
+        if (end_->poll(client_.now(), reader)) {
             if (!is_last) {
                 out_.on_caught_up();
-            } else if (!end_->is_confirmed()) {
-                out_.flush();
-                console_.tell(std::string(cluster::kEndUnconfirmed));
             }
             end_.reset();
             note_life();

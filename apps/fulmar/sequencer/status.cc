@@ -98,9 +98,6 @@ nlohmann::ordered_json source_json(const SourceStatus& source, const OrderStatus
         entry["held"] = source.is_held;
         entry["replicas"] = replicas_json(source.replicas, status);
     }
-    if (status.is_older) {
-        return entry;
-    }
     entry["halted"] = source.is_halted;
     if (source.is_group) {
         entry["snapshot_age_ns"] =
@@ -140,12 +137,10 @@ nlohmann::ordered_json json_of(const OrderStatus& status, const MemberStatus& me
         {"rate", std::llround(status.rate)}, {"inputs", inputs_word(status.inputs, health_in(member))},
         {"awaited", status.awaited}, {"sources", std::move(sources)},
         {"applications", std::move(applications)}, {"gateways", std::move(gateways)}};
-    if (!status.is_older) {
-        const SourceStatus* holder = status.log_holder();
-        object.update({{"suspended", status.is_suspended}, {"refused", status.refused},
-            {"log_begin", status.log_begin}, {"log_end", status.log_end},
-            {"log_held_by", holder != nullptr ? nlohmann::ordered_json(holder->name) : nullptr}});
-    }
+    const SourceStatus* holder = status.log_holder();
+    object.update({{"suspended", status.is_suspended}, {"refused", status.refused},
+        {"log_begin", status.log_begin}, {"log_end", status.log_end},
+        {"log_held_by", holder != nullptr ? nlohmann::ordered_json(holder->name) : nullptr}});
     if (status.retention.is_active) {
         object["retention"] = retention_json(status);
     }
@@ -203,7 +198,7 @@ void print_source(const SourceStatus& source, const OrderStatus& status) {
         : source.is_gone ? ", gone"
         : source.is_held ? ", held"
                          : "");
-    if (source.is_group && !status.is_older) {
+    if (source.is_group) {
         fmt::print("    {}\n", summary_of(source));
     }
     for (const ReplicaStatus& replica : source.replicas) {
@@ -257,9 +252,7 @@ void print_order(const OrderStatus& status, const MemberStatus& member, const he
 void point_to_leader(const MemberStatus& member) {
     const std::int32_t leader = member->get<"leaderId">();
     fmt::print("member {} leads, and knows how far the replicas are: {}\n", leader,
-        member->acting_version() < kHealthVersion
-            ? "run this command with its `driver-dir` as --dir"
-            : "see " + config::advised({"sequencer status", {}, {"--members", health_in(member).addresses}}));
+        "see " + config::advised({"sequencer status", {}, {"--members", health_in(member).addresses}}));
 }
 
 Status show_order(const StatusOptions& options) {

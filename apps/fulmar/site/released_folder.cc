@@ -91,7 +91,7 @@ Status gather_client(Folder& folder, const std::string& part, const Settings& fi
 }  // namespace
 
 Result<Description> describe_released(Folder& folder) {
-    if (!has_released_scripts(folder) && folder.has(kRenderedFile)) {
+    if (!folder.text_of("deploy").contains("\nas_root() {") && folder.has(kRenderedFile)) {
         return fail(ErrorCode::kGeneric,
             folder.shown(kDescriptionFile) + " is missing: put it back from a copy of the folder");
     }

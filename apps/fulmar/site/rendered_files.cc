@@ -26,7 +26,7 @@ std::string text_of_record(const LastRendering& rendering) {
 
 /// The two lines at the top of a released file give way to today's.
 std::string with_head(const std::string& text, const std::string& head) {
-    if (!text.starts_with(kReleasedHead) || head.empty() || head.starts_with(kReleasedHead)) {
+    if (!text.starts_with(kReleasedHead) || head.empty()) {
         return text;
     }
     std::string rest = text.substr(std::min(text.find('\n'), text.size() - 1) + 1);

@@ -87,7 +87,7 @@ void lift_secure_dir(Settings& member) {
 class Renderer {
   public:
     Renderer(const Description& site, const Folder& folder)
-        : site_(site), folder_(folder), name_(site.name), is_released_(has_released_scripts(folder)) {}
+        : site_(site), folder_(folder), name_(site.name) {}
 
     Result<Rendering> all() && {
         add_script("deploy", "deploy");
@@ -117,11 +117,8 @@ class Renderer {
         return fmt::format("/etc/fulmar/{}/{}", name_, file);
     }
 
-    [[nodiscard]] std::string head(const std::string& whose, const std::string& mark = "") const {
-        const std::string first = is_released_ ? fmt::format("{} for {} of {}{}. Keep this line.",
-                                                     kReleasedHead, whose, name_, mark)
-                                               : fmt::format("{} for {} of {}.", kRenderedHead, whose, name_);
-        return first +
+    [[nodiscard]] std::string head(const std::string& whose) const {
+        return fmt::format("{} for {} of {}.", kRenderedHead, whose, name_) +
                "\n# A change in the site's folder moves into site.toml. A change on the machine is overwritten.\n";
     }
 
@@ -135,18 +132,12 @@ class Renderer {
         }
     }
 
-    /// A released folder keeps its scripts, and a new subfolder gets the backup's `install` in its own role.
-    void add_script(const std::string& path, const std::string& form, const std::string& role = "") {
-        const std::string text = !is_released_       ? filled(form, {})
-                                 : folder_.has(path) ? folder_.text_of(path)
-                                                     : replaced(folder_.text_of("backup/install"),
-                                                           "\nrole=backup\n", "\nrole=" + role + "\n");
-        out_.files.push_back({path, Blob::of(text, true), "", false});
+    void add_script(const std::string& path, const std::string& form) {
+        out_.files.push_back({path, Blob::of(filled(form, {}), true), "", false});
     }
 
-    void add_part(
-        const std::string& part, const std::string& role, const std::string& table, const std::string& unit) {
-        add_script(part + "/install", "install", role);
+    void add_part(const std::string& part, const std::string& table, const std::string& unit) {
+        add_script(part + "/install", "install");
         add_file(part + "/units/" + unit, filled(unit, {}));
         Settings machines;
         machines.at("machines") = site_.machines_of(part);
@@ -284,7 +275,7 @@ class Renderer {
         const std::string part = member.folder();
         const std::string table = fmt::format("member.{}", member.id);
         const Host& host = member.host;
-        add_part(part, "member", table, "fulmar-node@.service");
+        add_part(part, table, "fulmar-node@.service");
         add_privileges(part, "fulmar-node@" + name_, "member.conf", "");
         add_file(part + "/ports.txt",
             filled("member-ports.txt",
@@ -293,11 +284,9 @@ class Renderer {
                     {"CLIENT_PORTS", host.ports(Host::kClientPorts)},
                     {"HTTP_PORT", std::to_string(host.http_port())}}),
             false);
-        const Generations generations =
-            Generations::parse(is_released_ ? folder_.text_of(kGenerationsFile) : "");
-        out_.settings.push_back({fmt::format("{}/etc/fulmar-node-{}.toml", part, name_), Format::kToml,
-            settings_of(member), head(part, generations.empty() ? "" : " (" + generations.first().id + ")"),
-            filled("member.toml", {{"CLUSTER", name_}}), table + ".settings"});
+        out_.settings.push_back(
+            {fmt::format("{}/etc/fulmar-node-{}.toml", part, name_), Format::kToml, settings_of(member),
+                head(part), filled("member.toml", {{"CLUSTER", name_}}), table + ".settings"});
         add_copy(etc(part, "logins"), kLoginsFile);
         add_copy(etc(part, "members.key"), kMembersKeyFile);
         if (!site_.is_sealed()) {
@@ -345,7 +334,7 @@ class Renderer {
         const std::string table = "gateway." + part;
         const std::string driver = fmt::format("fulmard-{}.{}", name_, part);
         const std::string ports = site_.members.front().host.ports(Host::kGatewayPorts);
-        add_part(part, "gateway", table, "fulmard@.service");
+        add_part(part, table, "fulmard@.service");
         add_privileges(part, fmt::format("fulmard@{}.{}", name_, part), "driver.conf", part);
         add_file(part + "/ports.txt", filled("gateway-ports.txt", {{"GATEWAY_PORTS", ports}}), false);
         add_copy(etc(part, part + ".login"), login_file(part));
@@ -363,7 +352,7 @@ class Renderer {
     }
 
     void add_backup() {
-        add_part("backup", "backup", "backup", "fulmar-backup@.service");
+        add_part("backup", "backup", "fulmar-backup@.service");
         add_privileges("backup", "fulmar-backup@" + name_, "driver.conf", "backup");
         add_copy(etc("backup", "backup.login"), login_file("backup"));
         Words members;
@@ -386,7 +375,6 @@ class Renderer {
     const Description& site_;
     const Folder& folder_;
     const std::string& name_;
-    const bool is_released_;
     Rendering out_;
 };
 
@@ -394,10 +382,6 @@ class Renderer {
 
 Result<Rendering> render(const Description& site, const Folder& folder) {
     return Renderer(site, folder).all();
-}
-
-bool has_released_scripts(const Folder& folder) {
-    return folder.text_of("deploy").find("\nas_root() {") != std::string::npos;
 }
 
 bool is_derived_list(std::string_view name) {

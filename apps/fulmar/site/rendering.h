@@ -44,8 +44,6 @@ struct Rendering {
 /// It leaves out the copies of secrets and builds that are missing.
 [[nodiscard]] Result<Rendering> render(const Description& site, const Folder& folder);
 
-/// Returns whether the folder still has the scripts of the release 725b6284.
-[[nodiscard]] bool has_released_scripts(const Folder& folder);
 /// Returns whether the description adds to this list, and does not replace it.
 [[nodiscard]] bool is_derived_list(std::string_view name);
 /// Returns the file with the line by which its owner logs in.

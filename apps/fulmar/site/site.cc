@@ -100,6 +100,10 @@ Result<Site> Site::open(Folder& folder) {
     FULMAR_TRY_VOID(check_fixed_keys(described, site.last_, folder));
     FULMAR_TRY(edited, with_hand_edits(described, site.last_, folder));
     site.site_ = std::move(edited);
+    // Only a folder of 0.2.0 has this script. The next save replaces its other ones.
+    if (folder.text_of("deploy").contains("\nas_root() {") && folder.has("backup/restored")) {
+        folder.remove("backup/restored");
+    }
     for (const auto& [path, settings] : site.last_.settings) {
         const std::string part = path.substr(0, path.find('/'));
         if (path == part + "/machines" && (!is_described || folder.has(part + kDeployedFile))) {
@@ -207,8 +211,7 @@ Status Site::complete_secure_dirs() {
                 dir, role_of(owner).value_or(LinkRole::kReader), has_address ? Words{hosts[0]} : Words()));
         }
         FULMAR_TRY_VOID(check_role(owner, dir));
-        // A released folder's members do not know such a certificate.
-        if (member != nullptr && !has_released_scripts(*folder_)) {
+        if (member != nullptr) {
             FULMAR_TRY_VOID(ring.keep_page_certificate(dir, hosts));
         }
     }

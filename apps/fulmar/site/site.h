@@ -72,8 +72,6 @@ class Site {
     /// Only this ends a denial on the machines. Returns whether a file has changed.
     [[nodiscard]] Result<bool> set_denied(const std::string& peer, bool denies);
     void set_round(layout::LinkMode next);
-    /// Gives a released folder today's scripts.
-    void drop_released_scripts();
 
     // site_secrets.cc. Each of these takes the next step.
     [[nodiscard]] Result<Rotation> rotate_key();

@@ -62,12 +62,6 @@ Status inherit_placement(Member& added, const Description& site) {
 
 Status Site::put_build(Build build, const std::map<std::string, Blob>& files) {
     FULMAR_TRY_VOID(drivers::check_name("an application's name", build.application));
-    if (!files.contains("") && has_released_scripts(*folder_)) {
-        return fail(ErrorCode::kGeneric,
-            fmt::format(
-                "this folder's scripts cannot install data files: first replace them by `fulmar site deploy {}`",
-                config::shell_word(folder_->root().string())));
-    }
     const std::string own = build.name();
     const auto same = std::ranges::find(site_.builds, own, &Build::name);
     const auto last = std::find_if(site_.builds.rbegin(), site_.builds.rend(),
@@ -127,12 +121,6 @@ Result<int> Site::add_host(Member member) {
 }
 
 Status Site::add_standby(std::vector<Member> members, const std::string& first_zone) {
-    if (has_released_scripts(*folder_)) {
-        return fail(ErrorCode::kGeneric,
-            fmt::format(
-                "this folder's scripts cannot add a zone: first replace them by `fulmar site deploy {}`",
-                config::shell_word(folder_->root().string())));
-    }
     for (Member& member : site_.members) {
         member.zone = member.zone.empty() && !member.is_removed ? first_zone : member.zone;
     }
@@ -184,12 +172,6 @@ Status Site::drop_login(const std::string& login) {
 }
 
 Status Site::remove_host(Member& member) {
-    if (has_released_scripts(*folder_)) {
-        return fail(ErrorCode::kGeneric,
-            fmt::format(
-                "this folder's scripts cannot remove a host: first replace them by `fulmar site deploy {}`",
-                config::shell_word(folder_->root().string())));
-    }
     const auto certificate = keyring().certificate_in(secure_dir_of(site_, member.folder()));
     folder_->remove(member.folder());
     member = {.id = member.id,
@@ -272,11 +254,6 @@ void Site::set_round(layout::LinkMode next) {
                 [&](const std::string& each) { return each.starts_with(key + "="); });
         }
     }
-}
-
-void Site::drop_released_scripts() {
-    folder_->remove("deploy");
-    folder_->remove("backup/restored");
 }
 
 }  // namespace fulmar::site

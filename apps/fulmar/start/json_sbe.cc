@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <bit>
-#include <charconv>
 #include <cmath>
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -12,6 +11,7 @@
 #include <set>
 #include <string>
 
+#include "base/parse.h"
 #include "config/input_limits.h"
 #include "config/text.h"
 
@@ -257,7 +257,7 @@ class JsonEncoder {
             count(extend(layout.header_size), layout.length, text.size() / step, name_of_part(layout)));
         for (const char* at = text.data(); at != text.data() + text.size(); at += step) {
             auto byte = static_cast<std::uint8_t>(*at);
-            if (!is_text && std::from_chars(at, at + step, byte, 16).ptr != at + step) {
+            if (!is_text && !base::parse_into({at, step}, byte, 16)) {
                 return needs(name_of_part(layout), wanted);
             }
             bytes_.push_back(std::byte{byte});

@@ -173,14 +173,10 @@ int send_lines(Sender& sender) {
             break;
         }
         std::string_view line = **next;
-        if (const base::TextMark mark = base::find_text_mark(line); number == 1 && mark.length > 0) {
-            if (mark.encoding != "UTF-8") {
-                return report("send",
-                    {ErrorCode::kGeneric, fmt::format("the input is {}: save it as UTF-8", mark.encoding)},
-                    kExitUsage);
-            }
-            line.remove_prefix(mark.length);
+        if (number == 1 && base::has_utf16_mark(line)) {
+            return report("send", {ErrorCode::kGeneric, "the input is UTF-16: save it as UTF-8"}, kExitUsage);
         }
+        line.remove_prefix(number == 1 && line.starts_with(base::kUtf8Mark) ? base::kUtf8Mark.size() : 0);
         if (line.ends_with('\r')) {
             line.remove_suffix(1);
         }

@@ -15,8 +15,6 @@
 namespace fulmar::cli {
 namespace {
 
-/// A follower's own view is good enough, so its leader gets little time.
-constexpr double kLeaderDetour_s = 1;
 /// A second leader may be in another zone. Only a member that is silent makes the tool wait so long.
 constexpr Duration kWaitForSecondLeader = milliseconds(300);
 /// If only suspended members have answered, a cluster that has replaced theirs may only be slower.
@@ -77,18 +75,6 @@ CallResult<Done> ServiceWatch::open() {
     }
     FULMAR_TRY(own, line_->status());
     local_ = {own->get<"memberId">(), reader_of(options_, own).dir};
-    // Members of older releases pass on no questions, so the tool asks their leader over the network.
-    if (is_led_by_another(own) && !watch::relays_questions(own) && !is_leader_closed_) {
-        auto onward = open_remote_line({.dir = local_.dir}, verb_.get_name(),
-            {.addresses = {.members = health_in(own).addresses}, .timeout_s = kLeaderDetour_s});
-        is_leader_closed_ = !onward && !has_failed_by(onward, CallCause::kSilence);
-        if (onward) {
-            if (const auto told = (*onward)->status();
-                told && (*told)->get<"role">() == cluster::StatusRole::kLeader) {
-                line_ = *std::move(onward);
-            }
-        }
-    }
     return Done{};
 }
 

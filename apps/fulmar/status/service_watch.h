@@ -33,7 +33,6 @@ class ServiceWatch {
     std::unique_ptr<MemberLine> line_;
     watch::LocalMember local_;  // the one that --dir leads to
     watch::RateMeter rate_ = tool_rate_meter();
-    bool is_leader_closed_ = false;
 };
 
 }  // namespace fulmar::cli

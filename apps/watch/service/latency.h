@@ -36,7 +36,7 @@ struct ApplicationLatency {
 /// By the application's name.
 using Latencies = std::map<std::string, ApplicationLatency, std::less<>>;
 
-/// It is empty if the member does not lead, or is of an older release.  errors: the line's.
+/// It is empty if the member does not lead.  errors: the line's.
 [[nodiscard]] CallResult<Latencies> view_latencies(StatusSource& line);
 
 [[nodiscard]] nlohmann::ordered_json latency_json(const ApplicationLatency& latency);

@@ -15,14 +15,7 @@
 namespace fulmar::watch {
 
 health::Troubles troubles_in(const MemberStatus& status) {
-    if (const auto list = status->data<"troubles">(); !list.empty()) {
-        return health::decode_troubles(list);
-    }
-    health::Troubles troubles = troubles_of(health_in(status));
-    if (const std::string_view text = status->data<"layerTrouble">(); !text.empty()) {
-        troubles.emplace_back().with("text", text);
-    }
-    return troubles;
+    return health::decode_troubles(status->data<"troubles">());
 }
 
 bool is_led_by_another(const MemberStatus& status) {
@@ -30,15 +23,12 @@ bool is_led_by_another(const MemberStatus& status) {
 }
 
 bool relays_questions(const MemberStatus& status) {
-    int able = 0;
     for (const auto member : status->group<"members">()) {
-        const std::int32_t id = member.get<"id">();
-        if (member.get<"protocol">().value_or(0) >= static_cast<int>(cluster::ViewSchema::kProtocol) &&
-            (id == status->get<"memberId">() || id == status->get<"leaderId">())) {
-            ++able;
+        if (member.get<"id">() == status->get<"leaderId">()) {
+            return is_led_by_another(status) && member.get<"protocol">().value_or(0) != 0;
         }
     }
-    return able == 2;
+    return false;
 }
 
 std::string_view inputs_word(sequencer::InputVerdict inputs, const cluster::MemberHealth& member) {

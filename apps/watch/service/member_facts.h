@@ -21,7 +21,7 @@ namespace fulmar::watch {
 [[nodiscard]] health::Troubles troubles_in(const MemberStatus& status);
 
 [[nodiscard]] bool is_led_by_another(const MemberStatus& status);
-/// Whether the member follows a leader, and both are new enough to pass on a question.
+/// Whether the member follows a leader with which it has a session, so that it can pass on a question.
 [[nodiscard]] bool relays_questions(const MemberStatus& status);
 
 /// Returns `taken`, `held` or `refused`, and `unknown` without a leader.
@@ -54,7 +54,7 @@ struct ClusterFacts {
     std::map<std::int32_t, MemberFacts> members{};  ///< by id
 };
 
-/// It is empty if the member is of an older release.  errors: the line's.
+/// It is empty if the member declines.  errors: the line's.
 [[nodiscard]] CallResult<ClusterFacts> view_cluster_facts(StatusSource& line);
 
 }  // namespace fulmar::watch

@@ -14,7 +14,7 @@ namespace {
 sequencer::ApplicationFacts application_facts(const SourceStatus& source, const OrderStatus& status) {
     const VersionStatus versions = source.versions.value_or(VersionStatus{});
     const sequencer::RuleChange* hand_over = open_hand_over(versions);
-    // A follower or an older member tells no counts.
+    // A follower tells no counts.
     const bool is_missed =
         source.is_gone || (status.inputs == InputVerdict::kRefused && source.name == status.awaited);
     const ReplicaCounts counts = source.counts.value_or(

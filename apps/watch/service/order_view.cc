@@ -13,7 +13,7 @@ using sequencer::SequencerAnswer;
 /// The least time between the two looks that make a rate.
 constexpr Duration kRateTime = milliseconds(250);
 
-/// A member says -1 for none, and an older one says nothing.
+/// A member says -1 for none.
 std::optional<std::int64_t> if_told(std::optional<std::int64_t> value) {
     return value.value_or(-1) < 0 ? std::nullopt : value;
 }
@@ -63,7 +63,7 @@ void take_sources(const sbe::Decoder<SequencerAnswer>& answer, OrderStatus& stat
             .recipient = entry.get<"recipient">().value_or(0),
             .inputs = static_cast<sequencer::InputVerdict>(entry.get<"inputs">().value_or(0))};
         if (source.is_group) {
-            take_application(entry, answer.get<"isServing">() != 0 && !status.is_older, source);
+            take_application(entry, answer.get<"isServing">() != 0, source);
         }
         status.sources.push_back(std::move(source));
     }
@@ -197,7 +197,6 @@ CallResult<OrderStatus> view_order(StatusSource& line, RateMeter* meter) {
     OrderStatus status{.member = answer->get<"memberId">(),
         .leader = answer->get<"leaderId">(),
         .is_serving = answer->get<"isServing">() != 0,
-        .is_older = answer->acting_version() < kHealthVersion,
         .is_suspended = answer->get<"isSuspended">().value_or(0) != 0,
         .index = answer->get<"index">(),
         .time_ns = answer->get<"time">(),
@@ -213,13 +212,11 @@ CallResult<OrderStatus> view_order(StatusSource& line, RateMeter* meter) {
         take_sources(*more, status);
         next = more->get<"nextSource">();
     }
-    if (status.is_serving && !status.is_older) {
+    if (status.is_serving) {
         FULMAR_TRY_VOID(take_standbys(line, status));
         FULMAR_TRY_VOID(take_canaries(line, status));
     }
-    if (!status.is_older) {
-        FULMAR_TRY_VOID(take_versions(line, status));
-    }
+    FULMAR_TRY_VOID(take_versions(line, status));
     return status;
 }
 

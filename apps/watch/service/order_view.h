@@ -78,7 +78,6 @@ struct OrderStatus {
     std::int32_t member = 0;
     std::int32_t leader = 0;
     bool is_serving = false;
-    bool is_older = false;  ///< The member tells no states, versions and snapshots.
     bool is_suspended = false;
     std::uint64_t index = 0;
     std::int64_t time_ns = 0;

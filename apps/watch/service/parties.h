@@ -18,7 +18,7 @@ struct Party {
     bool is_throttled = false;  ///< by a CPU quota; it is known only of members
 };
 
-/// It leaves out those that tell nothing, such as programs of older releases.  errors: the line's.
+/// It leaves out those that tell nothing.  errors: the line's.
 [[nodiscard]] CallResult<std::vector<Party>> ask_for_parties(
     StatusSource& line, const MemberStatus& status, bool is_sequencer);
 

@@ -55,7 +55,7 @@ CallResult<std::optional<OrderStatus>> order_if_any(StatusSource& line, RateMete
 CallResult<ServiceView> gather_view(StatusSource& line, RateMeter& rate, const MemberStatus& known) {
     FULMAR_TRY(order, order_if_any(line, rate));
     ServiceView view{.order = std::move(order)};
-    if (view.order && view.order->is_serving && !view.order->is_older) {
+    if (view.order && view.order->is_serving) {
         FULMAR_TRY(latencies, view_latencies(line));
         view.latencies = std::move(latencies);
     }
@@ -164,11 +164,7 @@ std::string why_not_leaders(const MemberStatus& member, bool is_local) {
         return fmt::format("member {} reaches no leader, so this is only what it knows itself", own);
     }
     return fmt::format("member {} leads, but {}, so this is only what member {} knows itself",
-        member->get<"leaderId">(),
-        !is_local                  ? "does not answer here"
-        : relays_questions(member) ? "does not answer"
-                                   : "an older release passes on no questions",
-        own);
+        member->get<"leaderId">(), is_local ? "does not answer" : "does not answer here", own);
 }
 
 void drop_long_gone_gateways(std::vector<SourceStatus>& sources) {

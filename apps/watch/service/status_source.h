@@ -10,7 +10,6 @@ namespace fulmar::watch {
 
 using operator_client::CallCause;
 using operator_client::CallResult;
-using operator_client::kHealthVersion;
 using operator_client::MemberAnswer;
 using operator_client::MemberStatus;
 using sequencer::StatusTopic;

@@ -40,8 +40,7 @@ struct Zones {
     Duration election_timeout{};
 };
 
-/// It has no zones if the member does not lead, is of an older release, or knows of none.  errors: the
-/// line's.
+/// It has no zones if the member does not lead or knows of none.  errors: the line's.
 [[nodiscard]] CallResult<Zones> view_zones(StatusSource& line);
 /// A status does without the zones if its member does not tell them.
 [[nodiscard]] std::vector<ZoneStatus> zones_to_show(StatusSource& line, const MemberStatus& status);

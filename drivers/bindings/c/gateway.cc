@@ -1,6 +1,5 @@
 // The C library's gateway: a LastingGateway whose callbacks fill a batch.
 #include <algorithm>
-#include <unistd.h>
 #include <utility>
 
 #include "drivers/bindings/c/batch.h"
@@ -33,7 +32,7 @@ Reads reads_of(const Options& given) {
     return *word == "inbox" ? Reads::kInbox : Reads::kInboxAndPublished;
 }
 
-/// With only a bookmark, programs of 0.2.0 count on the feed. Those of 0.3.0 may run where it cannot be had.
+/// A gateway with only a bookmark reads the feed, unless it runs where that cannot be had.
 bool may_take_inbox(const Options& given) {
     return given.text("bookmark") && !given.text("reads") && !given.is_true("receives") &&
            !given.text("from");
@@ -61,9 +60,7 @@ class GatewayObject final : public LoopObject {
 
     GatewayObject(std::shared_ptr<Loop> owner, const Options& given)
         : LoopObject(kKind, std::move(owner)),
-          gateway_(options_of(given),
-              static_cast<std::uint64_t>(loop()->now().ns) * static_cast<std::uint64_t>(::getpid()),
-              resumption_of(given)),
+          gateway_(options_of(given), resumption_of(given)),
           linger_(given.linger()) {}
     ~GatewayObject() override {
         const auto step = [this] {

@@ -226,6 +226,7 @@ void HealthWatch::look_at_members(Instant now) {
                                   .value_or(PeerVitals::Told{lags ? Standing::kCatchingUp : Standing::kVoter})
                                   .standing;
         peer.answers = vitals_.answers(peer.id, now);
+        peer.is_outdated = parts_.links.is_outdated(peer.id);
         const bool knows_better =
             is_behind && (told == Standing::kVoter || told == Standing::kPermanentLearner);
         peer.standing =

@@ -150,7 +150,7 @@ const PeerSettings::Told* PeerSettings::find(raft::MemberId member) const {
 }
 
 bool PeerSettings::is_awaited(raft::MemberId member) const {
-    return links_.protocol(member) >= SettingsSchema::kProtocol && find(member) == nullptr;
+    return links_.has_met(member) && find(member) == nullptr;
 }
 
 bool PeerSettings::was_removed() const {

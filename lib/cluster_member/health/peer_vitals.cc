@@ -38,15 +38,9 @@ void PeerVitals::poll(Instant now, bool is_urgent) {
     asked_ = now;
     read_own_clock();
     for (const MemberAddress& member : options_.members) {
-        if (!links_.is_connected(member.id)) {
-            continue;
-        }
-        if (links_.protocol(member.id) >= VitalsSchema::kProtocol) {
+        if (links_.is_connected(member.id)) {
             links_.send<VitalsQuestion>(
                 member.id, [now](auto& question) { question.template set<"askedAt">(now.ns); });
-        } else if (links_.has_session(member.id)) {
-            clocks_.on_untold(member.id, now);
-            peers_[member.id] = {.heard = now};
         }
     }
 }

@@ -43,9 +43,8 @@ class PeerVitals {
     [[nodiscard]] bool on_message(const Direction& way, std::span<const std::byte> message, Told own);
 
     [[nodiscard]] const QuorumClock& clocks() const { return clocks_; }
-    /// Returns whether a member answers. For an older build, an open session counts as an answer.
     [[nodiscard]] bool answers(raft::MemberId member, Instant now) const;
-    /// Returns a member's last report. An older build sends none.
+    /// Returns a member's last report.
     [[nodiscard]] std::optional<Told> told(raft::MemberId member) const;
     /// Returns the time that a member's answers take. It falls at once and rises slowly, so that a late
     /// answer counts little.

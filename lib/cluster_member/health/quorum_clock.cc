@@ -38,7 +38,7 @@ void QuorumClock::on_reading(raft::MemberId member, Instant begin, Instant end, 
     Clock& known = clocks_.try_emplace(member, read).first->second;
     // A reading with a short round trip is kept until it has aged, or until the clock is set.
     const bool was_set = std::abs(read.offset - known.offset) > read.error + known.error_at(end);
-    if (!known.is_told || was_set || read.error <= known.error_at(end)) {
+    if (was_set || read.error <= known.error_at(end)) {
         known = read;
     }
     known.heard = end;
@@ -57,7 +57,7 @@ std::int64_t QuorumClock::own_offset() const {
 std::optional<Duration> QuorumClock::difference(raft::MemberId member, Instant now) const {
     const Clock* own = find(own_, now);
     const Clock* other = find(member, now);
-    if (own == nullptr || other == nullptr || !other->is_told) {
+    if (own == nullptr || other == nullptr) {
         return std::nullopt;
     }
     return Duration{other->offset - own->offset};
@@ -78,7 +78,6 @@ QuorumClock::Verdict QuorumClock::judge(const raft::Membership& membership, Inst
         if (clock == nullptr) {
             continue;
         }
-        clock = clock->is_told ? clock : own;
         const std::int64_t error = clock->error_at(now);
         earliest[known] = clock->offset - error - kTolerance.ns;
         likeliest[known] = clock->offset;

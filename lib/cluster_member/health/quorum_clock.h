@@ -26,8 +26,6 @@ class QuorumClock {
     /// A member's wall clock showed `wall_ns` at some instant between `begin` and `end`. A reading that
     /// cannot be true is ignored.
     void on_reading(raft::MemberId member, Instant begin, Instant end, std::int64_t wall_ns);
-    /// A member of an older build does not report its clock, which is assumed to agree with this member.
-    void on_untold(raft::MemberId member, Instant now) { clocks_[member] = {.heard = now, .is_told = false}; }
 
     struct Verdict {
         /// The time since 1970 is the monotonic clock plus this. It is empty if too few clocks are known.
@@ -49,7 +47,6 @@ class QuorumClock {
         std::int64_t error = 0;  // of the offset, at `measured`
         Instant measured{};
         Instant heard{};
-        bool is_told = true;
 
         [[nodiscard]] std::int64_t error_at(Instant now) const;
     };

@@ -111,7 +111,7 @@ void Founding::on_heard(raft::MemberId member, Instant now) {
 }
 
 void Founding::call(raft::MemberId member) {
-    if (parts_.links.last_handshake(member) && parts_.links.protocol(member) < CallSchema::kProtocol) {
+    if (parts_.links.last_handshake(member) && !parts_.links.has_met(member)) {
         return;
     }
     const Lineage own = parts_.histories.own();

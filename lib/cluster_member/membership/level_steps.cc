@@ -1,12 +1,12 @@
 #include "cluster_member/membership/level_steps.h"
 
 #include <algorithm>
-#include <array>
+#include <span>
+#include <vector>
 
 #include "base/bytes.h"
 #include "base/plant.h"
 #include "cluster/export_advice.h"
-#include "cluster/level_schema.h"
 #include "cluster/state_machine.h"
 #include "cluster_member/consensus_links.h"
 #include "cluster_member/log_appender.h"
@@ -24,12 +24,8 @@ bool is_other_member(const raft::Member& member, raft::MemberId own) {
 }  // namespace
 
 std::optional<Level> LevelSteps::level_known_by(raft::MemberId member) const {
-    if (const PeerHistories::Report* report = parts_.peers.report_of(member)) {
-        return report->newest_level;
-    }
-    const bool is_older = parts_.links.is_connected(member) && parts_.links.has_session(member) &&
-                          parts_.links.protocol(member) < LevelSchema::kProtocol;
-    return is_older ? std::optional(Level::kFirst) : std::nullopt;
+    const PeerHistories::Report* report = parts_.peers.report_of(member);
+    return report != nullptr ? std::optional(report->newest_level) : std::nullopt;
 }
 
 /// Its log may still hold a history that an earlier leader began and never committed. Beside a new one, that
@@ -43,15 +39,27 @@ std::optional<raft::MemberId> LevelSteps::unmatched_member() const {
     return std::nullopt;
 }
 
-bool LevelSteps::begin_history(Level level, BranchCause cause) {
-    FULMAR_SIM_ASSERT(
-        appended_in_ != parts_.node.term(), "a second history in one term would have the same id");
-    std::array<std::byte, sizeof(raft::Term)> term{};
-    base::store_le(term.data(), 0, parts_.node.term());
-    const MacKey::Code code = draws_.sign(term);
-    const HistoryId id{base::load_le<std::uint64_t>(code.data(), 0),
+/// A quorum raises level 1, so a dead leader may hold an id that was never committed. All leaders derive that
+/// id from the members' disks, and so their logs stay related. A log that names no disks has needed every
+/// voter.
+HistoryId LevelSteps::new_history_id(BranchCause cause) const {
+    const raft::Membership& membership = parts_.node.membership();
+    const bool is_derived = cause == BranchCause::kUpgraded && membership.names_disks();
+    std::vector<std::uint64_t> words{is_derived ? 0 : static_cast<std::uint64_t>(parts_.node.term())};
+    for (const raft::Member& member :
+        is_derived ? std::span(membership.members) : std::span<const raft::Member>()) {
+        words.insert(words.end(), {static_cast<std::uint64_t>(member.id), member.disk.high, member.disk.low});
+    }
+    const MacKey::Code code = (is_derived ? MacKey(Secret{}) : draws_).sign(std::as_bytes(std::span(words)));
+    return {base::load_le<std::uint64_t>(code.data(), 0),
         base::load_le<std::uint64_t>(code.data(), sizeof(std::uint64_t)) | 1};
-    if (!parts_.log.append_history(level, id, cause)) {
+}
+
+bool LevelSteps::raise(Level level) {
+    const BranchCause cause = parts_.state.is_unused() ? BranchCause::kCreated : BranchCause::kUpgraded;
+    if (!(parts_.state.history().branches.empty()
+                ? parts_.log.append_history(level, new_history_id(cause), cause)
+                : parts_.log.append_level(level))) {
         return false;
     }
     appended_in_ = parts_.node.term();
@@ -59,43 +67,30 @@ bool LevelSteps::begin_history(Level level, BranchCause cause) {
     return true;
 }
 
-bool LevelSteps::append_newest_level() {
-    if (parts_.state.history().branches.empty()) {
-        return begin_history(kNewestLevel, BranchCause::kUpgraded);
-    }
-    if (!parts_.log.append_level(kNewestLevel)) {
-        return false;
-    }
-    appended_in_ = parts_.node.term();
-    appended_ = kNewestLevel;
-    return true;
-}
-
 bool LevelSteps::settle_first_level() {
-    if (!parts_.state.is_unused()) {
+    if (parts_.state.history().level >= kOldestServedLevel) {
         return true;
     }
     if (appended_in_ == parts_.node.term()) {
         return false;
     }
+    if (!parts_.state.is_unused()) {
+        (void)raise(kOldestServedLevel);
+        return false;
+    }
     Level level = parts_.options.first_level;
-    bool knows_all = !unmatched_member();
     for (const raft::Member& member : parts_.node.membership().members) {
         if (!is_other_member(member, parts_.options.id)) {
             continue;
         }
-        const std::optional<Level> known = level_known_by(member.id);
-        knows_all = knows_all && known;
-        level = std::min(level, known.value_or(level));
-        if (const PeerHistories::Report* report = parts_.peers.report_of(member.id)) {
-            level = std::min(level, report->first_level);
+        const PeerHistories::Report* report = parts_.peers.report_of(member.id);
+        if (report == nullptr) {
+            return false;
         }
+        level = std::min({level, report->newest_level, report->first_level});
     }
-    if (level < Level::kHistory) {
-        return true;
-    }
-    if (knows_all) {
-        (void)begin_history(level, BranchCause::kCreated);
+    if (!unmatched_member()) {
+        (void)raise(std::max(level, kOldestServedLevel));
     }
     return false;
 }
@@ -132,7 +127,7 @@ Status LevelSteps::upgrade() {
             "member " + std::to_string(*member) +
                 " does not follow the leader yet: see `fulmar cluster status`, and try again");
     }
-    if (!append_newest_level()) {
+    if (!raise(kNewestLevel)) {
         return fail(ErrorCode::kResourceTemporarilyUnavailable, "the log takes nothing now: try again");
     }
     return Done{};
@@ -153,7 +148,7 @@ Status LevelSteps::check_newcomer(raft::MemberId member) const {
 }
 
 bool LevelSteps::has_old_readers() const {
-    return knows_level_ && parts_.state.history().level < Level::kCautions;
+    return knows_level_ && !parts_.state.history().has_cautions();
 }
 
 /// A member that starts from an old snapshot has an old level, until it has applied the log.

@@ -1,5 +1,5 @@
-/// Raises the cluster's level (lib/decisions/0047): automatically in a new cluster, and otherwise on an
-/// operator's command. Either way every member of the membership must have reported that it supports the
+/// Raises the cluster's level (lib/decisions/0047). A leader raises an older log to kOldestServedLevel by
+/// itself. A new cluster's level, and an operator's command, need every member's report that it supports the
 /// level.
 /// threads: the member's thread.
 #pragma once
@@ -39,8 +39,8 @@ class LevelSteps {
     /// reveal it.
     LevelSteps(const Parts& parts, const Secret& draw) : parts_(parts), draws_(draw) {}
 
-    /// A leader calls this after it has applied the first event of its term. In a new cluster it appends the
-    /// first history. Returns whether the leader may serve.
+    /// A leader calls this after it has applied the first event of its term. It appends the first history of
+    /// a new cluster, or raises an older log. Returns whether the leader may serve.
     [[nodiscard]] bool settle_first_level();
 
     /// Raises the level to the newest one. Only a leader that serves clients may call this.
@@ -66,10 +66,9 @@ class LevelSteps {
     [[nodiscard]] std::optional<Level> level_known_by(raft::MemberId member) const;
     /// Returns a member that has not matched its log with this leader's yet.
     [[nodiscard]] std::optional<raft::MemberId> unmatched_member() const;
-    [[nodiscard]] bool begin_history(Level level, BranchCause cause);
-    /// Logs the newest level. A log that has a history keeps it, so that backups, snapshots and bookmarks
-    /// stay valid.
-    [[nodiscard]] bool append_newest_level();
+    [[nodiscard]] HistoryId new_history_id(BranchCause cause) const;
+    /// A log that has a history keeps it, so that backups, snapshots and bookmarks stay valid.
+    [[nodiscard]] bool raise(Level level);
     void await_level();
 
     const Parts parts_;

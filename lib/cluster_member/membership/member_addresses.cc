@@ -1,9 +1,10 @@
 #include "cluster_member/membership/member_addresses.h"
 
 #include <array>
-#include <charconv>
 #include <optional>
 #include <string_view>
+
+#include "base/parse.h"
 
 namespace fulmar::cluster {
 namespace {
@@ -16,9 +17,7 @@ struct Place {
 std::optional<Place> place_of(std::string_view address) {
     const std::size_t colon = address.rfind(':');
     Place place{.host = address.substr(0, colon)};
-    if (colon == std::string_view::npos ||
-        std::from_chars(address.data() + colon + 1, address.data() + address.size(), place.port).ec !=
-            std::errc{}) {
+    if (colon == std::string_view::npos || !base::parse_into(address.substr(colon + 1), place.port)) {
         return std::nullopt;
     }
     return place;

@@ -27,16 +27,6 @@ const MemberRecord* MembershipCommands::record_of(raft::MemberId member) const {
     return parts_.book.find(member);
 }
 
-Status MembershipCommands::check_level() const {
-    if (const Level level = parts_.state.history().level; level < Level::kFast) {
-        return fail(
-            ErrorCode::kGeneric, "this command needs level 3, and the cluster is at level " +
-                                     std::to_string(static_cast<int>(level)) +
-                                     ": run this version on every member, and then `fulmar cluster upgrade`");
-    }
-    return Done{};
-}
-
 Status MembershipCommands::check_listed(raft::MemberId member) const {
     if (parts_.node.membership().find(member) == nullptr) {
         return fail(ErrorCode::kGeneric,
@@ -152,7 +142,6 @@ Status MembershipCommands::add(
     raft::MemberId member, std::string_view address, std::string_view ingress, Instant now) {
     MemberRecord record{
         member, MemberRole::kLearner, std::string(address), std::string(ingress.empty() ? address : ingress)};
-    FULMAR_TRY_VOID(check_level());
     FULMAR_TRY_VOID(check_place(record));
     if (parts_.node.membership().find(member) != nullptr) {
         return check_repetition(record);
@@ -172,7 +161,6 @@ Status MembershipCommands::log_role(raft::MemberId member, MemberRole role) {
 }
 
 Status MembershipCommands::promote(raft::MemberId member) {
-    FULMAR_TRY_VOID(check_level());
     FULMAR_TRY_VOID(check_listed(member));
     if (!parts_.node.membership().find(member)->is_voter) {
         const PeerHealth peer = parts_.health.peer(member);
@@ -192,18 +180,14 @@ Status MembershipCommands::promote(raft::MemberId member) {
 }
 
 Status MembershipCommands::dismiss(raft::MemberId member, MemberRole role, const Layer* layer) {
-    if (role != MemberRole::kRemoved) {
-        FULMAR_TRY_VOID(check_level());
-    } else if (!check_listed(member) && role_in(parts_.state.member_records(), member) == role) {
+    if (role == MemberRole::kRemoved && !check_listed(member) &&
+        role_in(parts_.state.member_records(), member) == role) {
         return Done{};  // An operator may repeat a command whose answer was lost.
     }
     FULMAR_TRY_VOID(check_listed(member));
     FULMAR_TRY_VOID(parts_.steps.check_quorum_without(member, role));
     if (layer != nullptr) {
         FULMAR_TRY_VOID(layer->check_dismissal(member));
-    }
-    if (parts_.state.history().level < Level::kFast) {
-        return parts_.steps.dismiss(member, role);
     }
     FULMAR_TRY_VOID(log_role(member, role));
     // Where every voter must acknowledge, the record of a dead one is committed only after the step.
@@ -212,7 +196,7 @@ Status MembershipCommands::dismiss(raft::MemberId member, MemberRole role, const
 }
 
 Status MembershipCommands::replace(raft::MemberId member) {
-    if (parts_.options.find(member) == nullptr && parts_.state.history().level >= Level::kFast) {
+    if (parts_.options.find(member) == nullptr) {
         const MemberRecord* known = record_of(member);
         return fail(ErrorCode::kGeneric,
             member_label(member) +

@@ -41,7 +41,6 @@ class MembershipCommands {
     [[nodiscard]] Status replace(raft::MemberId member);
 
   private:
-    [[nodiscard]] Status check_level() const;
     [[nodiscard]] Status check_listed(raft::MemberId member) const;
     [[nodiscard]] Status check_place(const MemberRecord& record) const;
     [[nodiscard]] Status check_repetition(const MemberRecord& record) const;

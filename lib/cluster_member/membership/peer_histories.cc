@@ -235,8 +235,7 @@ bool PeerHistories::on_message(const Direction& way, std::span<const std::byte> 
     report.lineage.used_until = told->get<"usedUntil">();
     report.heard = now;
     report.is_recent = true;
-    // An older release knows no rivals, so it goes on like a cluster that was resumed.
-    report.is_resumed = told->get<"isResumed">().value_or(1) != 0;
+    report.is_resumed = told->get<"isResumed">() != 0;
     report.lineage.history.branches.clear();
     for (const auto branch : told->group<"branches">()) {
         report.lineage.history.branches.push_back(
@@ -257,10 +256,6 @@ void PeerHistories::on_truncate(std::int64_t position) {
 void PeerHistories::renew(Instant now) {
     due_ = now + kLevelReportInterval;
     reported_ = own_history().id();
-    std::erase_if(reports_, [this](const auto& each) {
-        return parts_.links.has_session(each.first) &&
-               parts_.links.protocol(each.first) < LevelSchema::kProtocol;
-    });
     for (auto& [member, report] : reports_) {
         report.is_recent = now - report.heard <= kLevelReportLife;
     }
@@ -270,8 +265,9 @@ void PeerHistories::renew(Instant now) {
 
 const PeerHistories::Report* PeerHistories::report_of(raft::MemberId member) const {
     const auto found = reports_.find(member);
-    const bool is_older = parts_.links.protocol(member) < LevelSchema::kProtocol;
-    return found == reports_.end() || !found->second.is_recent || is_older ? nullptr : &found->second;
+    return found == reports_.end() || !found->second.is_recent || !parts_.links.has_met(member)
+               ? nullptr
+               : &found->second;
 }
 
 std::string PeerHistories::difference_text(

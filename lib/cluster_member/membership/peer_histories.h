@@ -94,8 +94,7 @@ class PeerHistories {
         return hears(message.from) && (!is_term_after_cut(parts_.node.terms().last_term(), term) ||
                                           admits_before_branch(message, now));
     }
-    /// Returns the member's last report, or null if the member has been silent for a while or runs an older
-    /// build.
+    /// Returns the member's last report, or null if the member has been silent for a while.
     [[nodiscard]] const Report* report_of(raft::MemberId member) const;
     /// Returns whether an operator has recovered another member from this member's history, without this
     /// member.

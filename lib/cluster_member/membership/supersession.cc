@@ -198,7 +198,7 @@ bool Supersession::may_be_trial(raft::MemberId member) const {
     }
     const PeerHistories::Report* report = parts_.histories.report_of(member);
     if (report == nullptr) {
-        return parts_.links.protocol(member) >= ProtocolVersion::kHistory;  // Its report follows.
+        return parts_.links.has_met(member);  // Its report follows.
     }
     return std::ranges::count(report->lineage.history.branches, BranchCause::kRestored, &Branch::cause) > 0;
 }

@@ -76,7 +76,7 @@ void OperatorCommands::take(
         if (parts_.leadership.is_ours || !needs_leader(request->get<"verb">())) {
             execute(asker, *request, command.subspan(request->encoded_length()), handler);
         } else {
-            pass_on(asker, command, "run the same command on its machine, with its `driver-dir` as --dir");
+            pass_on(asker, command);
         }
     } else if (const auto correlation_id = correlation_id_of(command)) {
         const Asker asker{from, *correlation_id};
@@ -86,8 +86,7 @@ void OperatorCommands::take(
             parts_.layer->execute(
                 command, from, now, [this, asker](const CommandOutcome& outcome) { answer(asker, outcome); });
         } else {
-            pass_on(
-                asker, command, "upgrade it, or log in as an admin with --members and --credentials-file");
+            pass_on(asker, command);
         }
     }
 }
@@ -121,8 +120,7 @@ void OperatorCommands::execute(const Asker& asker, const sbe::Decoder<OperatorRe
                              done.error().code == ErrorCode::kResourceTemporarilyUnavailable});
 }
 
-void OperatorCommands::pass_on(
-    const Asker& asker, std::span<const std::byte> command, std::string_view if_older) {
+void OperatorCommands::pass_on(const Asker& asker, std::span<const std::byte> command) {
     const raft::MemberId leader = parts_.leadership.leader;
     const std::string name = "member " + std::to_string(leader);
     if (leader == parts_.options.id) {
@@ -131,8 +129,6 @@ void OperatorCommands::pass_on(
         answer(asker, {"there is no leader now: `fulmar cluster status` says why", true});
     } else if (!parts_.links.has_session(leader)) {
         answer(asker, {name + " leads, but does not answer this member: see `fulmar cluster status`", true});
-    } else if (parts_.links.protocol(leader) < RelaySchema::kProtocol) {
-        answer(asker, {name + " leads, and is of an older version: " + std::string(if_older)});
     } else if (command.size() > kRelayedMax) {
         answer(asker, {"names have at most 255 characters"});
     } else {

@@ -62,9 +62,8 @@ class OperatorCommands {
     /// `rest` follows the request in its command.
     void execute(const Asker& asker, const sbe::Decoder<OperatorRequest>& request,
         std::span<const std::byte> rest, OperatorHandler& handler);
-    /// Passes a command on to the leader, or tells the operator why it cannot. if_older: the advice for a
-    /// leader whose build takes no such command.
-    void pass_on(const Asker& asker, std::span<const std::byte> command, std::string_view if_older);
+    /// Passes a command on to the leader, or tells the operator why it cannot.
+    void pass_on(const Asker& asker, std::span<const std::byte> command);
     void answer(const Asker& asker, const CommandOutcome& outcome);
 
     const Parts parts_;

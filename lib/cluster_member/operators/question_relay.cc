@@ -91,7 +91,7 @@ int QuestionRelay::ask_leader(Instant now) {
     if (is_on_its_way && asked_ == leader && now < deadline_) {
         return 0;
     }
-    if (is_on_its_way || !links_.has_session(leader) || links_.protocol(leader) < ViewSchema::kProtocol) {
+    if (is_on_its_way || !links_.has_session(leader)) {
         for (const OperatorQuestion& question : std::exchange(waiting_, {})) {
             tell_(refusal(question));
         }

@@ -26,9 +26,6 @@ bool BackupRequests::on_visit(Visit& visit, Instant now) {
 bool BackupRequests::admit(Visit& visit) const {
     if (!parts_.leadership.is_ours) {
         visit.refuse(VisitFault::kNotLeader, "only the leader keeps the backups' claims");
-    } else if (parts_.state.history().level < Level::kHistory) {
-        visit.refuse(VisitFault::kRefused,
-            "the cluster is at level 1, which has no backups: raise it with `fulmar cluster upgrade`");
     }
     return !visit.is_taken();
 }

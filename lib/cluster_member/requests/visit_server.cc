@@ -143,10 +143,11 @@ void VisitServer::serve(
         visit.refuse(VisitFault::kRefused, explain_role(*peer_, Right::kRead));
     } else if (!visit.is_taken()) {
         visit.refuse(VisitFault::kUnknown,
-            "member " + std::to_string(host_.options.id) + " does not know this request of schema " +
-                std::to_string(visit.schema_id()) +
-                (host_.options.layer.reads_log ? ", because it is of an older version: upgrade it"
-                                               : ": it runs no sequencer, or is of an older version"));
+            "member " + std::to_string(host_.options.id) +
+                (host_.options.layer.reads_log
+                        ? " does not know this request of schema " + std::to_string(visit.schema_id()) +
+                              ": run this program's release on it"
+                        : " runs no sequencer: set `sequencer.enabled = true` on all members"));
     }
 }
 

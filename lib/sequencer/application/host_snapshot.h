@@ -5,7 +5,7 @@
 ///     0:u32  digest:u64       of everything before it
 ///
 /// Format version 2 holds one application, and begins with a record that describes it. Version 1 holds all of
-/// a host's applications. It is written while the cluster is at level 1, so that earlier builds can read it.
+/// a host's applications. Stored snapshots may have it, and `--replay` writes it.
 ///
 /// Replicas of the same applications write identical files at the same place in the log. The caller stores
 /// the bytes, and gives the file its final name only when all of it is durable.

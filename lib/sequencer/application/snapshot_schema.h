@@ -41,8 +41,8 @@ struct SnapshotGroup : sbe::Message<SnapshotSchema, "SnapshotGroup", 4,
                            sbe::Field<"version", 1, std::uint32_t>, sbe::Field<"first", 2, std::uint64_t>,
                            sbe::Field<"hash", 3, std::uint64_t>, sbe::Data<"name", 4, sbe::VarAscii>> {};
 
-/// Replaces SnapshotGroup for an application that implements running_hash(). Earlier builds read it as a
-/// SnapshotGroup. StoredRunningHash (state_hashes.h) explains the added fields, runningHash and correction.
+/// Replaces SnapshotGroup for an application that implements running_hash(). StoredRunningHash
+/// (state_hashes.h) explains the added fields, runningHash and correction.
 struct SnapshotRunningGroup
     : sbe::Message<SnapshotSchema, "SnapshotRunningGroup", SnapshotGroup::kId,
           sbe::Field<"version", 1, std::uint32_t>, sbe::Field<"first", 2, std::uint64_t>,

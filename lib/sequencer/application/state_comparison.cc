@@ -177,9 +177,7 @@ void StateComparison::check_cost(HashSeries& series, Callback callback) {
     if (callback == Callback::kRunningHash) {
         remedy = "update that hash with each change, instead of computing it there";
     } else if (running_.exists) {
-        remedy = logs_running_
-                     ? "it does so only in a rehearsal, and beside replicas that have no running_hash"
-                     : "run `fulmar cluster upgrade`, since running_hash needs level 4";
+        remedy = "it does so only in a rehearsal, and beside replicas that have no running_hash";
     }
     guard_.report("pauses for " + std::to_string(series.cost.ns / 1000) + " us in " +
                   std::string(name_of(callback)) + " to compare its state: " + remedy);
@@ -196,8 +194,7 @@ void StateComparison::record_state(std::uint64_t index) {
         to_report_ = *running;
     }
     // A short interval is meant for the running hash, if there is one.
-    const bool needs_full =
-        is_due && (!running_.exists || (is_usual && (!logs_running_ || running_.full_by_index > 0)));
+    const bool needs_full = is_due && (!running_.exists || (is_usual && running_.full_by_index > 0));
     // A rehearsal delays nobody, and its log may be of any build.
     if (!needs_full && !(is_usual && agreement_.is_rehearsing())) {
         return;

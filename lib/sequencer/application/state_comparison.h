@@ -57,8 +57,6 @@ class StateComparison {
     std::uint64_t choose_interval(std::uint64_t usual);
     /// Turns on comparisons by time. The clock only measures how long a hash takes.
     void compare_by_time(std::function<Instant()> clock) { timed_.clock = std::move(clock); }
-    /// The replica reports full hashes while the log's level does not allow running ones.
-    void allow_running_hashes(bool is_allowed) { logs_running_ = is_allowed; }
     /// Sets the replica's name in the log. A logged hash with this name proves no agreement with another.
     void set_name(std::string name) { name_ = std::move(name); }
 
@@ -136,7 +134,7 @@ class StateComparison {
     const StateAt* record_full_cheaply(std::uint64_t period, std::uint64_t index);
     /// Records the hashes that are cheap enough for this period. Returns the one to report, or null.
     [[nodiscard]] const StateAt* record_cheaply(std::uint64_t period, std::uint64_t index);
-    [[nodiscard]] bool reports_running() const { return running_.exists && logs_running_; }
+    [[nodiscard]] bool reports_running() const { return running_.exists; }
     [[nodiscard]] TimedStates::Revision revision() const {
         return {guard_.cause(), rules_.rules_read(), rules_.version()};
     }
@@ -153,7 +151,6 @@ class StateComparison {
 
     std::uint64_t interval_ = 1;
     std::uint64_t usual_interval_ = 1;
-    bool logs_running_ = true;
     std::optional<std::string> name_;
     StateAt to_report_;
     TimedStates timed_;

@@ -8,16 +8,13 @@ namespace fulmar::sequencer {
 
 bool EndCheck::poll(Instant now) {
     if (FULMAR_PLANTED(kStaleEnd)) {
-        is_answered_ = is_confirmed_ = true;
+        is_answered_ = true;
     }
     if (is_answered_) {
         return true;
     }
     wait_.on_round(now, true);
-    if (older_) {
-        is_answered_ = older_->poll(now);
-        position_ = older_->result().end.position;
-    } else if (!question_.is_open() && now >= ask_at_) {
+    if (!question_.is_open() && now >= ask_at_) {
         constexpr Duration kAskInterval = seconds(1);
         ask_at_ = now + kAskInterval;
         question_.ask(cluster_client::VisitTarget::leader(), cluster::end_request());
@@ -30,17 +27,11 @@ bool EndCheck::poll(Instant now) {
 
 void EndCheck::on_result(const cluster_client::VisitResult& result) {
     if (const auto end = sbe::Decoder<cluster::EndConfirmed>::decode(result.bytes)) {
-        is_answered_ = is_confirmed_ = true;
+        is_answered_ = true;
         member_ = result.member;
         position_ = end->get<"position">();
         term_ = end->get<"term">();
-    } else if (result.fault == cluster::VisitFault::kUnknown) {
-        member_ = result.member;
-        older_.emplace(visitor_,
-            Locator::Wanted{
-                .by = LocateBy::kEnd, .needs_details = false, .needs_sources = false, .member = member_});
     } else {
-        is_answered_ = result.fault == cluster::VisitFault::kUnsupported;
         trouble_ = result.is_ok() ? "member " + std::to_string(result.member) + " has sent a malformed answer"
                                   : result.text;
     }
@@ -63,7 +54,7 @@ std::string EndCheck::why_waiting() const {
         return "the order goes on to position " + std::to_string(position_) + " at member " +
                std::to_string(member_) + "; check that the list of members has that one";
     }
-    std::string why = older_ ? older_->why_waiting() : question_.why_waiting();
+    std::string why = question_.why_waiting();
     why = why.empty() ? trouble_ : why;
     return "no leader has confirmed where the order ends" + (why.empty() ? "" : " (" + why + ")") +
            "; check that most members run, and that this host reaches them";

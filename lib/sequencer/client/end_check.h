@@ -6,12 +6,10 @@
 #pragma once
 
 #include <cstdint>
-#include <optional>
 #include <string>
 
 #include "sequencer/client/cluster_wait.h"
 #include "sequencer/client/feed_reader.h"
-#include "sequencer/client/locator.h"
 #include "sequencer/client/question.h"
 
 namespace fulmar::sequencer {
@@ -19,7 +17,7 @@ namespace fulmar::sequencer {
 class EndCheck {
   public:
     /// The visitor outlives the check.
-    explicit EndCheck(cluster_client::Visitor& visitor) : visitor_(visitor), question_(visitor) {}
+    explicit EndCheck(cluster_client::Visitor& visitor) : question_(visitor) {}
 
     /// Advances the check, and polls the visitor. Returns is_answered().
     bool poll(Instant now);
@@ -28,9 +26,6 @@ class EndCheck {
     [[nodiscard]] bool poll(Instant now, FeedReader& reader);
 
     [[nodiscard]] bool is_answered() const { return is_answered_; }
-    /// Whether a quorum has confirmed position(). It stays false with members of an older version, and the
-    /// order may then continue after position().
-    [[nodiscard]] bool is_confirmed() const { return is_confirmed_; }
     [[nodiscard]] std::int64_t position() const { return position_; }
     /// The member that has answered, or -1.
     [[nodiscard]] std::int32_t member() const { return member_; }
@@ -42,14 +37,11 @@ class EndCheck {
   private:
     void on_result(const cluster_client::VisitResult& result);
 
-    cluster_client::Visitor& visitor_;
     Question question_;
-    std::optional<Locator> older_;  ///< asks a leader of an older version how far it has applied the log
     ClusterWait wait_;
     Instant ask_at_{};
     std::string trouble_;
     bool is_answered_ = false;
-    bool is_confirmed_ = false;
     std::int32_t member_ = -1;
     std::int64_t position_ = 0;
     std::int64_t term_ = 0;

@@ -8,7 +8,7 @@ namespace fulmar::sequencer {
 
 HistoryCheck::HistoryCheck(cluster_client::Visitor& visitor, const Trace& trace) : question_(visitor) {
     if (FULMAR_PLANTED(kHistoryUnchecked)) {
-        passed_.is_unchecked = true;
+        passed_.history = trace.history;
         return;
     }
     const auto fill = [&trace](sbe::Encoder<CheckHistory>& request) {
@@ -26,9 +26,7 @@ bool HistoryCheck::poll(Instant now) {
     if (!result) {
         return !question_.is_open();
     }
-    if (Question::is_unsupported(*result)) {
-        passed_.is_unchecked = true;
-    } else if (!result->is_ok()) {
+    if (!result->is_ok()) {
         error_ = question_.ending_of(*result);
     } else if (const auto answer = sbe::Decoder<HistoryChecked>::decode(result->bytes)) {
         passed_ = {.history = {answer->get<"historyHigh">(), answer->get<"historyLow">()},

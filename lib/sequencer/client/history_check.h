@@ -2,7 +2,7 @@
 /// snapshot was built from. A recovery or a restore may have cut that log off.
 ///
 /// A Trace (trace.h) says how far the reader has come. If it names no history and no term, and lies beyond a
-/// cut, it passes only at the position of a logged snapshot. Members of earlier builds let every trace pass.
+/// cut, it passes only at the position of a logged snapshot.
 ///
 /// The check repeats its request until a member can answer. The caller decides when to give up.
 /// threads: single-threaded.
@@ -27,7 +27,6 @@ class HistoryCheck {
     struct Passed {
         cluster::HistoryId history{};  ///< the log's history at the trace's position
         std::int64_t newest_term = 0;  ///< the term up to which the member has applied the log
-        bool is_unchecked = false;     ///< The members are of an older version, and could not check.
     };
 
     /// The visitor outlives the check.

@@ -43,7 +43,7 @@ bool HistoryGuard::admits(std::span<const std::byte> message, std::int64_t posit
         const bool follows = next_term_ - 1 == term_ && event->get<"termBaseLogPosition">() == position;
         if (next_term_ <= term_) {
             set_hold(Hold::kMismatch);
-        } else if (!follows && next_term_ > trusted_term_ && !are_members_older_) {
+        } else if (!follows && next_term_ > trusted_term_) {
             set_hold(Hold::kDoubt);
         }
     } else if (const auto entry = sbe::Decoder<cluster::HistoryBegins>::decode(message)) {
@@ -83,7 +83,7 @@ void HistoryGuard::poll(Instant now, std::int64_t position) {
         return;
     }
     const Duration silent = now - confirmed_at_;
-    if (silent > FeedTiming::kSilenceMax && !is_holding() && !are_members_older_) {
+    if (silent > FeedTiming::kSilenceMax && !is_holding()) {
         set_hold(Hold::kDoubt);
     }
     if (hold_ == Hold::kMismatch) {
@@ -111,7 +111,6 @@ void HistoryGuard::on_checked(Instant now, std::int64_t position) {
         check_at_ = now + kCheckRetry;
     } else {
         const HistoryCheck::Passed& passed = check_->passed();
-        are_members_older_ = passed.is_unchecked;
         // A reader may stop between a branch and the entry that names the new history.
         const bool keeps_own = history_.is_set() && FULMAR_PLANTED(kParkedBeyondBranch);
         history_ = passed.history.is_set() && !keeps_own ? passed.history : history_;

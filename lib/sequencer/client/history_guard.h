@@ -67,8 +67,6 @@ class HistoryGuard {
     Hold hold_ = Hold::kNone;
     std::int64_t trusted_term_ = 0;  ///< The log may skip to any term up to this one.
     std::int64_t next_term_ = 0;     ///< the term that the reader is held for
-    /// The members did not support the last check, so Hold::kDoubt is not used.
-    bool are_members_older_ = false;
     std::optional<HistoryCheck> check_;
     Instant check_at_{};  ///< the earliest time for another check
     std::optional<Instant> polled_at_;

@@ -67,8 +67,6 @@ void Locator::on_result(const cluster_client::VisitResult& result) {
         return;  // The next request goes to any member again.
     } else if ((member_ >= 0 || wanted_.member >= 0) && result.fault != cluster::VisitFault::kRefused) {
         start_over();  // The member has died or purged the place since the first page.
-    } else if (Question::is_unsupported(result)) {
-        located_.is_fallback = is_done_ = true;
     } else {
         error_ = question_.ending_of(result);
         is_done_ = true;

@@ -33,9 +33,6 @@ struct Located {
     /// names of sources, also of some that were opened later.
     bool has_details = true;
     Place end{};  ///< exactly how far the member had applied the log; never before `place`
-    /// True if the members are of an older version, and cannot find places. All other fields then have their
-    /// defaults: `place` is the beginning of the log, which may have been purged.
-    bool is_fallback = false;
 };
 
 class Locator {

@@ -58,11 +58,6 @@ class Question {
         return why.empty() ? trouble_ : why;
     }
 
-    /// Whether the request has failed because the members' version does not support it.
-    [[nodiscard]] static bool is_unsupported(const cluster_client::VisitResult& result) {
-        return result.fault == cluster::VisitFault::kUnsupported ||
-               result.fault == cluster::VisitFault::kUnknown;
-    }
     /// Returns the error for a result with a fault.
     [[nodiscard]] Ending ending_of(const cluster_client::VisitResult& result) const {
         switch (result.fault) {

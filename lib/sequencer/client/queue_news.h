@@ -12,7 +12,7 @@ namespace fulmar::sequencer {
 
 struct QueueNews {
     Hold hold = Hold::kNone;
-    std::uint32_t share = 1;  ///< 0: The queue has no limit, or the leader is of an earlier release.
+    std::uint32_t share = 1;  ///< 0: The queue has no limit.
     Duration wait{};
     std::string application{};
     Instant heard_at{};

@@ -80,7 +80,6 @@ struct SourceWriter::Receiver {
     void operator()(const sbe::Decoder<Recipient>& recipient) const {
         if (recipient.get<"clusterSessionId">() == writer->session_->id() && !writer->opening_) {
             writer->recipient_ = recipient.get<"application">();
-            writer->may_reopen_ = recipient.get<"mayReopen">() != 0;
         }
     }
     void operator()(const sbe::Decoder<OpenRefusal>& refusal) const {
@@ -369,11 +368,10 @@ void SourceWriter::on_answer(const sbe::Decoder<OpenAnswer>& answer) {
             "the order no longer has the opening of '" + options_.name +
                 "': the cluster was recovered, restored or replaced; start this process again"});
     }
-    if (recipient_ == kEverybody && needs_recipient() && options_.application != kEveryApplication) {
-        return end({EndReason::kRefused,
-            "'" + shown_name() +
-                "' cannot write to one application alone, because the leader is of an older version: upgrade the members" +
-                (options_.terms.needs_recipient ? "" : ", or name no application")});
+    // Only a leader of 0.5.0 with an old log offers no inbox. The request is repeated.
+    lacks_offer_ = options_.kind == SourceKind::kGateway && log_term_length_ == 0;
+    if (lacks_offer_) {
+        return;
     }
     const std::uint32_t epoch = answer.get<"epoch">();
     if (opening_ && options_.kind == SourceKind::kGateway && opening_->epoch != epoch) {
@@ -386,7 +384,7 @@ void SourceWriter::on_answer(const sbe::Decoder<OpenAnswer>& answer) {
     if (!opening_) {
         opening_ = Opening{answer.get<"source">(), epoch, sequence, answer.get<"previous">(),
             answer.get<"previousIndex">(), answer.get<"index">(), answer.get<"position">(), history_,
-            answer_term_, recipient_, may_reopen_, log_term_length_, is_tenant_};
+            answer_term_, recipient_, log_term_length_, is_tenant_};
         if (options_.terms.needs_free_name && !offered_name_.empty()) {
             options_.name = offered_name_;
         }
@@ -459,7 +457,6 @@ void SourceWriter::on_new_leader() {
     told_placement_ = 0;
     placement_due_ = {};
     queue_.hold = Hold::kNone;
-    answer_term_ = 0;  // A leader of an older version would not replace it.
     unanswered_ = 0;
     resend_at_ = {};
     if (sender_) {
@@ -570,6 +567,9 @@ std::string_view SourceWriter::step() const {
     }
     if (now_ < connect_at_) {
         return "its next attempt to connect";
+    }
+    if (lacks_offer_) {
+        return "a newer level of the log: upgrade the leader, or run `fulmar cluster upgrade` with its --dir";
     }
     return sender_ ? "nothing" : "the answer to its open request; is the cluster a sequencer?";
 }

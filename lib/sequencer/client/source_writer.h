@@ -42,11 +42,10 @@ class SourceWriter final : private cluster_client::Companion {
         std::uint64_t previous_index = 0;
         std::uint64_t index = 0;
         std::int64_t position = 0;     ///< the log position before the opening
-        cluster::HistoryId history{};  ///< Set only for a gateway, and only from Level::kHistory on.
-        std::int64_t term = 0;         ///< Set only for a gateway, and not by a leader of an older version.
+        cluster::HistoryId history{};  ///< Set only for a gateway.
+        std::int64_t term = 0;         ///< Set only for a gateway.
         SourceId recipient = kEverybody;
-        bool may_reopen = false;           ///< Every possible leader supports Terms::after.
-        std::int32_t log_term_length = 0;  ///< It is 0 unless every possible leader serves inboxes.
+        std::int32_t log_term_length = 0;  ///< Set only for a gateway.
         bool is_tenant = false;
     };
     /// The conditions that a requester's gateway puts on its opening (OpenFor).
@@ -210,7 +209,7 @@ class SourceWriter final : private cluster_client::Companion {
     std::shared_ptr<cluster_client::KnownMembers> known_;
     std::uint64_t open_id_ = options_.terms.open_id;
     SourceId recipient_ = options_.terms.after ? options_.terms.after->recipient : kEverybody;
-    bool may_reopen_ = options_.terms.after.has_value();
+    bool lacks_offer_ = false;
     Instant resend_at_{};
     Instant connect_at_{};       ///< when the present attempt has begun, or the next one may
     Duration connect_spread_{};  ///< the longest random pause after the driver was slow

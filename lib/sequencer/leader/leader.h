@@ -223,9 +223,6 @@ class Leader {
     [[nodiscard]] ControlledAction refuse();
     /// Returns null if there is no such session, or if it is ending.
     [[nodiscard]] cluster::ClientSessions::Session* open_session(cluster::SessionId id);
-    [[nodiscard]] bool has_level(cluster::Level level) const {
-        return history_ != nullptr && history_->level >= level;
-    }
 
     // The next three return false if the log cannot take the event now.
 

@@ -107,10 +107,9 @@ Status Leader::admit_application(const sbe::Decoder<Opened>& opening, std::span<
 }
 
 void Leader::tell_recipient(cluster::SessionId session, SourceId application) {
-    const bool may_reopen = has_level(cluster::Level::kRepair);
     sessions_.post<Recipient>(session, [&](auto& message) {
         message.template set<"clusterSessionId">(session).template set<"application">(application);
-        message.template set<"mayReopen">(static_cast<std::uint8_t>(may_reopen));
+        message.template set<"mayReopen">(std::uint8_t{1});
     });
 }
 

@@ -8,10 +8,9 @@
 
 namespace fulmar::sequencer {
 
-/// A leader of an earlier level would give a repeated opening a second name.
 bool Leader::picks_name(std::span<const std::byte> tail) const {
     const auto terms = sbe::Decoder<OpenFor>::decode(tail);
-    return terms && terms->get<"needsFreeName">() == kPicksName && has_level(cluster::Level::kInbox);
+    return terms && terms->get<"needsFreeName">() == kPicksName;
 }
 
 std::span<const std::byte> Leader::with_picked_name(std::span<const std::byte> opening) {

@@ -19,7 +19,7 @@ void Leader::answer_opening(
         });
     }
     const cluster::ClientSessions::Session* asker = sessions_.find(session);
-    if (asker != nullptr && source.kind == SourceKind::kGateway && has_level(cluster::Level::kInbox)) {
+    if (asker != nullptr && source.kind == SourceKind::kGateway) {
         sessions_.post<InboxOffer>(session, [&](auto& offer) {
             offer.template set<"clusterSessionId">(session)
                 .template set<"openId">(open_id)

@@ -8,9 +8,7 @@ ControlledAction Leader::on_acts_as(std::span<const std::byte> message) {
     if (!said || !is_from_writer(*said)) {
         return refuse();
     }
-    const auto longer = sbe::Decoder<ActsAsWithRepairs>::decode(message);
-    versions().on_declared(said->get<"clusterSessionId">(), said->get<"version">(), said->get<"position">(),
-        longer && longer->get<"knowsRepairs">() != 0);
+    versions().on_declared(said->get<"clusterSessionId">(), said->get<"version">(), said->get<"position">());
     return ControlledAction::kContinue;
 }
 
@@ -27,7 +25,8 @@ void Leader::on_inactive_report(const SourceState& source, const ReplicaReport& 
     if (versions().is_outdated(source, report.session, now_)) {
         const Writer& replica = *std::ranges::find(source.writers, report.session, &Writer::session);
         deny(report.session, replica.open_id,
-            {DenialCause::kNameTaken, why_outdated_replica(replica.replica)});
+            {DenialCause::kNameTaken,
+                "replica '" + replica.replica + "' has not said which version it acts as: start it again"});
     }
 }
 

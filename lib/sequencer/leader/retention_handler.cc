@@ -66,6 +66,10 @@ void RetentionHandler::on_visit(cluster::Visit& visit) {
         return visit.require(cluster::Right::kReplica) ? answer_canary(canary_of(*canary), visit) : void();
     }
     std::optional<ReplicaHeartbeat> heartbeat = decode_heartbeat(visit.request());
+    if (!heartbeat && sbe::Decoder<AttendRequest>::decode(visit.request())) {
+        return visit.refuse(cluster::VisitFault::kRefused,
+            "the replica's heartbeat lacks parts that every release since 0.5.0 sends: link it with this release");
+    }
     if (!heartbeat || !visit.require(cluster::Right::kReplica)) {
         return;
     }

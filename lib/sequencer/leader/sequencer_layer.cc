@@ -316,8 +316,7 @@ class SequencerLayer final : public OrderLayer {
     }
 
     [[nodiscard]] bool is_feed_open() const {
-        return member_.options.authenticator != nullptr && leads() &&
-               member_.state.history().level < cluster::Level::kCautions;
+        return member_.options.authenticator != nullptr && leads() && !member_.state.history().has_cautions();
     }
 
     void show_open_feed() {
@@ -338,7 +337,7 @@ class SequencerLayer final : public OrderLayer {
     [[nodiscard]] bool has_logged_in(std::span<const std::byte> message) const {
         const auto standby = sbe::Decoder<Standby>::decode(message);
         const Retention& retention = retention_handler_.retention();
-        if (!standby || member_.options.authenticator == nullptr || !retention.is_active()) {
+        if (!standby || member_.options.authenticator == nullptr) {
             return true;
         }
         const ClaimedApplication* application = claims().find(standby->data<"application">());

@@ -33,12 +33,10 @@ void VersionGate::forget_verdicts() {
     }
 }
 
-void VersionGate::on_declared(
-    std::int64_t session, std::uint32_t version, std::int64_t position, bool knows_repairs) {
+void VersionGate::on_declared(std::int64_t session, std::uint32_t version, std::int64_t position) {
     Session& known = sessions_[session];
     known.version = version;
     known.position = position;
-    known.knows_repairs = knows_repairs;
     known.judged_for = 0;
 }
 
@@ -56,7 +54,7 @@ VersionGate::Verdict VersionGate::look_up(const SourceState& application, std::i
     if (const RuleChange* open = rules.hand_over()) {
         known.verdict =
             FULMAR_PLANTED(kWritesBeforeDone) && known.version == open->to ? Verdict::kTake : Verdict::kHold;
-    } else if (rules.has_repairs() && !known.knows_repairs) {
+    } else if (rules.has_repairs() && !known.version) {
         known.verdict = Verdict::kDrop;
     } else {
         const bool may_write =

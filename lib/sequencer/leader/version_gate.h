@@ -26,7 +26,7 @@ class VersionGate {
     void on_elected(const Claims& claims);
     void on_appended(const std::string& application, const RuleChange& change);
     void on_retired(const std::string& application);
-    void on_declared(std::int64_t session, std::uint32_t version, std::int64_t position, bool knows_repairs);
+    void on_declared(std::int64_t session, std::uint32_t version, std::int64_t position);
     /// Forgets the sessions for which `is_open(session)` is false.
     template <class IsOpen>
     void keep(IsOpen&& is_open) {
@@ -36,20 +36,20 @@ class VersionGate {
     [[nodiscard]] Verdict judge(const SourceState& application, std::int64_t session) {
         return rules_.empty() ? Verdict::kTake : look_up(application, session);
     }
-    /// Call it for each report. Returns true if the replica is too old for its application's rules.
+    /// Call it for each report. Returns true if the replica has long failed to declare a version that the
+    /// rules need.
     [[nodiscard]] bool is_outdated(const SourceState& application, std::int64_t session, Instant now);
     /// They are empty for most applications.
     [[nodiscard]] const Rules& rules_of(const SourceState& application) const;
 
   private:
-    /// A replica that knows ActsAs sends it many times within this time and this number of reports.
+    /// A replica sends ActsAs many times within this time and this number of reports.
     static constexpr Duration kDeclarationTimeout = seconds(2);
     static constexpr int kUndeclaredReportsMax = 10;
 
     struct Session {
         std::optional<std::uint32_t> version;
         std::int64_t position = 0;
-        bool knows_repairs = false;
         SourceId judged_for = 0;  ///< 0: `verdict` is stale
         Verdict verdict = Verdict::kTake;
         int undeclared_reports = 0;
@@ -64,10 +64,5 @@ class VersionGate {
     std::int64_t branched_at_ = INT64_MAX;
     Rules no_rules_;
 };
-
-[[nodiscard]] inline std::string why_outdated_replica(const std::string& replica) {
-    return "replica '" + replica +
-           "' is too old for its application's switches, skips or repairs: link its program against the cluster's version of Fulmar";
-}
 
 }  // namespace fulmar::sequencer

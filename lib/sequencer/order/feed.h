@@ -22,7 +22,6 @@ constexpr std::int64_t leader_mark(std::int32_t member) {
     return std::int64_t{member} + 1;
 }
 /// This bit of a mark says that the followers' feeds come no later than the leader's (lib/decisions/0149).
-/// Readers of earlier releases ignore it.
 inline constexpr std::int64_t kFollowersCommit = std::int64_t{1} << 32;
 constexpr std::int32_t member_of_mark(std::int64_t mark) {
     return static_cast<std::int32_t>(mark - 1);

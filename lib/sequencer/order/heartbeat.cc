@@ -163,9 +163,7 @@ void append_snapshots(const ReplicaHeartbeat& heartbeat, std::vector<std::byte>&
 
 void append_program(const ProgramReport& program, std::vector<std::byte>& message) {
     message.append_range(encoded<AttendProgram>(0, [&](sbe::Encoder<AttendProgram>& to) {
-        to.set<"program">(program.digest)
-            .set<"needsFirst">(program.needs_first ? 1 : 0)
-            .set<"awaitsByDefault">(program.awaits_by_default ? 1 : 0);
+        to.set<"program">(program.digest).set<"needsFirst">(program.needs_first ? 1 : 0);
     }));
 }
 
@@ -182,36 +180,12 @@ std::optional<StateVote> vote_in(const sbe::Decoder<AttendStates>& from) {
     return vote.hand_over < 0 ? std::nullopt : std::optional(vote);
 }
 
-/// The tail may begin with an AttendFault.
-void take_states(std::span<const std::byte> tail, ReplicaHeartbeat& heartbeat) {
-    BuildReport& build = heartbeat.build;
-    const auto fault = sbe::Decoder<AttendFault>::decode(tail);
-    tail = tail.subspan(fault ? fault->encoded_length() : 0);
-    if (const auto from = sbe::Decoder<AttendStates>::decode(tail)) {
-        build.votes = true;
-        build.vote = vote_in(*from);
-        build.tied_at = from->get<"tie">();
-        build.doubts = doubts_in(from->group<"doubts">());
-        build.unagreed = doubts_in(from->group<"unagreed">());
-        tail = tail.subspan(from->encoded_length());
-        if (const auto own = sbe::Decoder<AttendMember>::decode(tail)) {
-            heartbeat.member = own->get<"member">();
-            tail = tail.subspan(own->encoded_length());
-        }
-        if (const auto restart = sbe::Decoder<AttendRestart>::decode(tail)) {
-            heartbeat.restart = restart_in(*restart);
-            tail = tail.subspan(restart->encoded_length());
-        }
-        if (const auto snapshots = sbe::Decoder<AttendSnapshots>::decode(tail)) {
-            heartbeat.quick_start = snapshots->get<"quickStart">();
-            heartbeat.names_its_hash = snapshots->get<"namesItsHash">() != 0;
-            tail = tail.subspan(snapshots->encoded_length());
-        }
-        if (const auto program = sbe::Decoder<AttendProgram>::decode(tail)) {
-            heartbeat.program = {program->get<"program">(), program->get<"needsFirst">() != 0,
-                program->get<"awaitsByDefault">() != 0};
-        }
-    }
+/// Takes an M from the front of the tail, if one is there.
+template <class M>
+auto take(std::span<const std::byte>& tail) {
+    const auto message = sbe::Decoder<M>::decode(tail);
+    tail = tail.subspan(message ? message->encoded_length() : 0);
+    return message;
 }
 
 std::optional<ReplicaHeartbeat> decode_hang(std::span<const std::byte> message) {
@@ -227,48 +201,57 @@ std::optional<ReplicaHeartbeat> decode_hang(std::span<const std::byte> message) 
     return heartbeat.build.fault ? std::optional(heartbeat) : std::nullopt;
 }
 
-void take_repairs(std::span<const std::byte> tail, ReplicaHeartbeat& heartbeat) {
+/// Returns false if a part is missing that every replica sends.
+bool take_tail(std::span<const std::byte> tail, ReplicaHeartbeat& heartbeat) {
+    const auto told = take<AttendBuild>(tail);
+    const auto trace = take<AttendTrace>(tail);
+    const auto repairs = take<AttendRepairs>(tail);
     BuildReport& build = heartbeat.build;
-    const auto from = sbe::Decoder<AttendRepairs>::decode(tail);
-    if (!from) {
-        return;
+    take_fault(tail, build);
+    (void)take<AttendFault>(tail);
+    const auto states = take<AttendStates>(tail);
+    if (!told || !trace || !repairs || !states) {
+        return false;
     }
-    build.knows_repairs = true;
-    take_fault(tail.subspan(from->encoded_length()), build);
-    take_states(tail.subspan(from->encoded_length()), heartbeat);
-    build.checks_snapshots = from->get<"checksSnapshots">() != 0;
-    build.is_overruled = from->get<"isOverruled">() != 0;
-    build.begun_at = from->get<"begunAt">();
-    build.doubted_from = from->get<"doubtedFrom">();
-    build.last_kept = from->get<"lastKept">();
-    if (from->get<"parkedPosition">() >= 0) {
-        build.parked = Place{.position = from->get<"parkedPosition">(),
-            .index = from->get<"parkedIndex">(),
-            .time_ns = from->get<"parkedTime">()};
+    build.versions = {told->get<"oldest">(), told->get<"newest">()};
+    build.awaits_switch = told->get<"awaitsSwitch">() != 0;
+    build.lacks_snapshot = told->get<"lacksSnapshot">() != 0;
+    build.is_optional = told->get<"isOptional">() != 0;
+    build.threw_at = told->get<"threwAt">();
+    build.outputs_before = told->get<"outputsBefore">();
+    build.failed_hand_over = told->get<"failedHandOver">();
+    build.failure = told->data<"failure">().substr(0, kSnapshotReasonMax);
+    heartbeat.history_high = trace->get<"historyHigh">();
+    heartbeat.history_low = trace->get<"historyLow">();
+    heartbeat.read_until = trace->get<"position">();
+    build.checks_snapshots = repairs->get<"checksSnapshots">() != 0;
+    build.is_overruled = repairs->get<"isOverruled">() != 0;
+    build.begun_at = repairs->get<"begunAt">();
+    build.doubted_from = repairs->get<"doubtedFrom">();
+    build.last_kept = repairs->get<"lastKept">();
+    if (repairs->get<"parkedPosition">() >= 0) {
+        build.parked = Place{.position = repairs->get<"parkedPosition">(),
+            .index = repairs->get<"parkedIndex">(),
+            .time_ns = repairs->get<"parkedTime">()};
     }
-}
-
-void take_tail(std::span<const std::byte> tail, ReplicaHeartbeat& heartbeat) {
-    const auto from = sbe::Decoder<AttendBuild>::decode(tail);
-    if (!from) {
-        return;
+    build.vote = vote_in(*states);
+    build.tied_at = states->get<"tie">();
+    build.doubts = doubts_in(states->group<"doubts">());
+    build.unagreed = doubts_in(states->group<"unagreed">());
+    if (const auto own = take<AttendMember>(tail)) {
+        heartbeat.member = own->get<"member">();
     }
-    heartbeat.build = {.is_told = true,
-        .versions = {from->get<"oldest">(), from->get<"newest">()},
-        .awaits_switch = from->get<"awaitsSwitch">() != 0,
-        .lacks_snapshot = from->get<"lacksSnapshot">() != 0,
-        .is_optional = from->get<"isOptional">() != 0,
-        .threw_at = from->get<"threwAt">(),
-        .outputs_before = from->get<"outputsBefore">(),
-        .failed_hand_over = from->get<"failedHandOver">(),
-        .failure = std::string(from->data<"failure">().substr(0, kSnapshotReasonMax))};
-    tail = tail.subspan(from->encoded_length());
-    if (const auto trace = sbe::Decoder<AttendTrace>::decode(tail)) {
-        heartbeat.history_high = trace->get<"historyHigh">();
-        heartbeat.history_low = trace->get<"historyLow">();
-        heartbeat.read_until = trace->get<"position">();
-        take_repairs(tail.subspan(trace->encoded_length()), heartbeat);
+    if (const auto restart = take<AttendRestart>(tail)) {
+        heartbeat.restart = restart_in(*restart);
     }
+    if (const auto snapshots = take<AttendSnapshots>(tail)) {
+        heartbeat.quick_start = snapshots->get<"quickStart">();
+        heartbeat.names_its_hash = snapshots->get<"namesItsHash">() != 0;
+    }
+    if (const auto program = take<AttendProgram>(tail)) {
+        heartbeat.program = {program->get<"program">(), program->get<"needsFirst">() != 0};
+    }
+    return true;
 }
 
 void append_rules(std::uint32_t active, const Rules& rules, std::vector<std::byte>& message) {
@@ -316,24 +299,19 @@ std::vector<std::byte> encode_heartbeat(const ReplicaHeartbeat& heartbeat) {
             .data<"replica">(replica)
             .data<"failure">(failure);
     });
-    if (heartbeat.build.is_told) {
-        append_build(heartbeat.build, message);
-        append_trace(heartbeat, message);
+    const BuildReport& build = heartbeat.build;
+    append_build(build, message);
+    append_trace(heartbeat, message);
+    append_repairs(build, message);
+    append_fault(build, message);
+    append_states(build.vote, build.tied_at, build.doubts, build.unagreed, message);
+    append_member(heartbeat.member, message);
+    if (heartbeat.restart) {
+        append_restart(*heartbeat.restart, message);
+        append_snapshots(heartbeat, message);
     }
-    if (heartbeat.build.knows_repairs) {
-        append_repairs(heartbeat.build, message);
-        append_fault(heartbeat.build, message);
-    }
-    if (const BuildReport& build = heartbeat.build; build.votes) {
-        append_states(build.vote, build.tied_at, build.doubts, build.unagreed, message);
-        append_member(heartbeat.member, message);
-        if (heartbeat.restart) {
-            append_restart(*heartbeat.restart, message);
-            append_snapshots(heartbeat, message);
-        }
-        if (heartbeat.program != ProgramReport{}) {
-            append_program(heartbeat.program, message);
-        }
+    if (heartbeat.program != ProgramReport{}) {
+        append_program(heartbeat.program, message);
     }
     return message;
 }
@@ -360,8 +338,8 @@ std::optional<ReplicaHeartbeat> decode_heartbeat(std::span<const std::byte> mess
         .finished_ask = from->get<"finishedAsk">(),
         .failure = std::string(from->data<"failure">().substr(0, kSnapshotReasonMax)),
         .is_stub = from->get<"isStub">() != 0};
-    take_tail(message.subspan(from->encoded_length()), heartbeat);
-    return heartbeat;
+    return take_tail(message.subspan(from->encoded_length()), heartbeat) ? std::optional(std::move(heartbeat))
+                                                                         : std::nullopt;
 }
 
 std::vector<std::byte> encode_heartbeat_answer(const HeartbeatAnswer& answer) {
@@ -429,28 +407,27 @@ std::optional<HeartbeatAnswer> decode_heartbeat_answer(std::span<const std::byte
     for (const auto snapshot : from->group<"snapshots">()) {
         answer.snapshots.push_back(snapshot_of(snapshot));
     }
-    if (const auto tail = sbe::Decoder<AttendRules>::decode(message.subspan(from->encoded_length()))) {
-        answer.active = tail->get<"version">();
-        for (const auto change : tail->group<"changes">()) {
+    std::span<const std::byte> tail = message.subspan(from->encoded_length());
+    if (const auto rules = take<AttendRules>(tail)) {
+        answer.active = rules->get<"version">();
+        for (const auto change : rules->group<"changes">()) {
             answer.rules.apply(change_of(change));
         }
-        const auto rest = message.subspan(from->encoded_length() + tail->encoded_length());
-        if (const auto orders = sbe::Decoder<AttendParking>::decode(rest)) {
-            answer.parking = {orders->get<"triesAgain">() != 0, orders->get<"isHalted">() != 0,
-                orders->get<"isStopped">() != 0};
-            const auto level = sbe::Decoder<AttendLevel>::decode(rest.subspan(orders->encoded_length()));
-            answer.level = level ? level->get<"level">() : 0;
-            const std::size_t states_at = orders->encoded_length() + (level ? level->encoded_length() : 0);
-            if (const auto states = sbe::Decoder<AttendStates>::decode(rest.subspan(states_at))) {
-                answer.majority = vote_in(*states);
-                answer.tied_in = static_cast<std::int64_t>(states->get<"tie">());
-                answer.doubts = doubts_in(states->group<"doubts">());
-                const auto ask = sbe::Decoder<AttendQuickSnapshot>::decode(
-                    rest.subspan(states_at + states->encoded_length()));
-                answer.asks_quick_snapshot = ask && ask->get<"isAsked">() != 0;
-            }
-        }
     }
+    if (const auto orders = take<AttendParking>(tail)) {
+        answer.parking = {orders->get<"triesAgain">() != 0, orders->get<"isHalted">() != 0,
+            orders->get<"isStopped">() != 0};
+    }
+    if (const auto level = take<AttendLevel>(tail)) {
+        answer.level = level->get<"level">();
+    }
+    if (const auto states = take<AttendStates>(tail)) {
+        answer.majority = vote_in(*states);
+        answer.tied_in = static_cast<std::int64_t>(states->get<"tie">());
+        answer.doubts = doubts_in(states->group<"doubts">());
+    }
+    const auto ask = take<AttendQuickSnapshot>(tail);
+    answer.asks_quick_snapshot = ask && ask->get<"isAsked">() != 0;
     return answer;
 }
 

@@ -35,7 +35,6 @@ struct StateVote {
 
 /// The part of a heartbeat that concerns switches, skips and faults.
 struct BuildReport {
-    bool is_told = false;  ///< false if the replica's build predates switches, and sends no BuildReport
     VersionRange versions{};
     bool awaits_switch = false;
     bool lacks_snapshot = false;  ///< The replica waits for a snapshot from after the last switch.
@@ -45,8 +44,6 @@ struct BuildReport {
     std::uint64_t outputs_before = 0;
     std::int64_t failed_hand_over = 0;  ///< the position of a hand-over in which the replica has failed, or 0
     std::string failure{};              ///< why that hand-over has failed; truncated to kSnapshotReasonMax
-    /// The replica supports Level::kRepair. Only then are the fields below sent.
-    bool knows_repairs = false;
     bool checks_snapshots = false;
     /// Set if the replica is parked at this place, because the next log entry holds an event that has crashed
     /// its build.
@@ -60,13 +57,11 @@ struct BuildReport {
     /// replica's since.
     bool is_overruled = false;
     std::uint64_t begun_at = 0;  ///< the index of the snapshot that the replica has loaded, or 0
-    /// The first index after the replica's state last agreed with another replica's. An older build may leave
-    /// it 0.
+    /// The first index after the replica's state last agreed with another replica's.
     std::uint64_t doubted_from = 0;
     /// The index of the replica's last snapshot that the members have kept, or 0.
     std::uint64_t last_kept = 0;
 
-    bool votes = false;  ///< The replica votes in hand-overs. Only then are the fields below sent.
     std::optional<StateVote> vote{};
     /// The index of a tied vote, if the replica's state has agreed with no other since; else 0.
     std::uint64_t tied_at = 0;
@@ -99,8 +94,7 @@ struct RestartReport {
 struct ProgramReport {
     /// A digest of its build, without the libraries and the runtime. It is 0 from a replica of 0.5.0.
     std::uint64_t digest = 0;
-    bool needs_first = false;        ///< A new application begins at its first index, or not at all.
-    bool awaits_by_default = false;  ///< Nobody has asked for BuildReport::awaits_switch.
+    bool needs_first = false;  ///< A new application begins at its first index, or not at all.
 
     bool operator==(const ProgramReport&) const = default;
 };
@@ -136,14 +130,14 @@ struct ReplicaHeartbeat {
     BuildReport build{};
 
     /// The history of the log that the replica has read up to `read_until`. It is 0 if the replica does not
-    /// know it, or is of an older build.
+    /// know it.
     std::uint64_t history_high = 0;
     std::uint64_t history_low = 0;
     std::int64_t read_until = 0;
-    /// The member whose driver the replica uses. It is sent only with BuildReport::votes.
+    /// The member whose driver the replica uses.
     std::optional<std::int32_t> member{};
-    std::optional<RestartReport> restart{};  ///< It is sent only with BuildReport::votes too.
-    ProgramReport program{};                 ///< The same holds for this.
+    std::optional<RestartReport> restart{};
+    ProgramReport program{};
     // These two are sent only with `restart`.
     std::uint64_t quick_start = 0;  ///< the index of the newest snapshot in the replica's folder, or 0
     bool names_its_hash = false;    ///< StateComparison::names_its_hash()
@@ -181,9 +175,9 @@ struct HeartbeatAnswer {
     std::uint64_t ask = 0;
     std::uint64_t ask_index = 0;
     bool is_forbidden = false;  ///< The application's replicas differ, so none may take a snapshot.
-    std::optional<std::uint32_t> active{};  ///< the active version; empty below Level::kFast
+    std::optional<std::uint32_t> active{};  ///< the active version; set for Standing::kRegistered
     Rules rules{};
-    std::optional<ParkingInstructions> parking{};  ///< empty below Level::kFast, and from an older leader
+    std::optional<ParkingInstructions> parking{};  ///< empty for a canary, and for a report of a hang
     std::uint32_t level = 0;                       ///< the cluster::Level; 0 if `parking` is empty
     // The next four fields are set only if `parking` is.
     std::optional<StateVote> majority{};  ///< the result of the last hand-over's vote
@@ -191,6 +185,11 @@ struct HeartbeatAnswer {
     std::vector<Doubt> doubts{};
     bool asks_quick_snapshot = false;  ///< It holds until the next answer.
 
+    /// Whether a leader of 0.5.0 serves a log of a level below 6, which lacks entries that replicas rely on.
+    [[nodiscard]] bool needs_upgrade() const {
+        return standing == Standing::kFirstLevel ||
+               (standing == Standing::kRegistered && (!active || (parking && level < 6)));
+    }
     bool operator==(const HeartbeatAnswer&) const = default;
 };
 

@@ -28,7 +28,7 @@ struct AttendRequest
 
 enum class Standing : std::uint8_t {
     kRegistered = 0,
-    kFirstLevel = 1,  ///< The cluster is still at level 1. No other field of the answer is set.
+    kFirstLevel = 1,  ///< A canary's application has never registered, or a leader of 0.5.0 is at level 1.
     kRetired = 2,     ///< An operator has retired the application. Nothing else in the answer is set.
     /// The new application cannot begin at its first index. Only `first` is set, to the oldest place. Only a
     /// replica that has sent `needsFirst` gets this answer.
@@ -67,8 +67,7 @@ struct AttendTrace
           sbe::Field<"historyLow", 2, std::uint64_t>, sbe::Field<"position", 3, std::int64_t>> {};
 
 /// The part of a heartbeat that helps to repair a faulty application, such as where the replica is parked.
-/// BuildReport in heartbeat.h explains the fields. The message follows the AttendTrace, and is sent only by a
-/// replica that supports level 4 of the log.
+/// BuildReport in heartbeat.h explains the fields. The message follows the AttendTrace.
 /// parkedPosition, parkedIndex, parkedTime: where the replica is parked. If it is not, the position is -1.
 struct AttendRepairs
     : sbe::Message<AttendSchema, "AttendRepairs", 7, sbe::Field<"parkedPosition", 1, std::int64_t>,
@@ -121,7 +120,7 @@ struct AttendSnapshots
 /// AttendRestart and AttendSnapshots.
 struct AttendProgram
     : sbe::Message<AttendSchema, "AttendProgram", 21, sbe::Field<"program", 1, std::uint64_t>,
-          sbe::Field<"needsFirst", 2, std::uint8_t>, sbe::Field<"awaitsByDefault", 3, std::uint8_t>> {};
+          sbe::Field<"needsFirst", 2, std::uint8_t>> {};
 
 /// Extends an answer if the replica is to take a snapshot for its folder now. It follows the AttendStates.
 struct AttendQuickSnapshot

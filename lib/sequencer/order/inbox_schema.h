@@ -12,7 +12,7 @@ namespace fulmar::sequencer {
 using OpenIdField = sbe::Field<"openId", 7, std::uint64_t>;
 using WantsPublishedField = sbe::Field<"wantsPublished", 20, std::uint8_t>;
 
-/// Precedes a gateway's OpenAnswer from level 5 of the log on, when every possible leader serves inboxes.
+/// Precedes a gateway's OpenAnswer.
 /// logTermLength: it gives the longest message.
 /// isTenant: 1 if the gateway may not read the feed.
 /// name: the gateway's name, which the leader may have picked.
@@ -37,7 +37,7 @@ struct WantInbox
           sbe::Field<"historyHigh", 8, std::uint64_t>, sbe::Field<"historyLow", 9, std::uint64_t>, TermField,
           sbe::Field<"position", 10, std::int64_t>, sbe::Field<"request", 11, std::uint32_t>, SourceField,
           WantsPublishedField> {};
-/// A longer form of WantInbox, which earlier leaders read as that.
+/// A longer form of WantInbox.
 /// after: the gateway has or fetches everything up to this index. The leader begins there if it has the rest
 /// in memory.
 /// receipts: one of Receipts. A repeat may change it.

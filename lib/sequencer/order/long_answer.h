@@ -1,8 +1,7 @@
 /// When the leader refuses an application's answer as too long, a gateway may still be waiting for that
 /// answer. A LongAnswer tells the gateway which answer was refused (lib/decisions/0129).
 ///
-/// The leader writes the description as text into the field `awaited` of the Refused event. Readers of
-/// earlier releases ignore that field for RefusalReason::kTooLong.
+/// The leader writes the description as text into the field `awaited` of the Refused event.
 /// threads: pure functions.
 #pragma once
 
@@ -22,15 +21,13 @@ struct LongAnswer {
     std::uint64_t cause = 0;
     SourceId to = kEverybody;
     std::uint32_t length = 0;  ///< in bytes; capped at kMessageLengthMax
-    /// True if the application sends nothing further to that recipient for that cause. Earlier builds never
-    /// set it.
+    /// True if the application sends nothing further to that recipient for that cause.
     bool is_last = false;
 
     bool operator==(const LongAnswer&) const = default;
 };
 
-/// A flag in the version field of a batch's header that carries LongAnswer::is_last. Earlier builds ignore
-/// it.
+/// A flag in the version field of a batch's header that carries LongAnswer::is_last.
 inline constexpr std::uint16_t kLastAnswer = 0x4000;
 inline void mark_as_last_answer(std::span<std::byte> batch) {
     base::store_le(batch.data(), sbe::offset_of<SequencerSchema::Header, "version">,

@@ -226,8 +226,7 @@ struct ControlRequest : sbe::Message<SequencerSchema, "ControlRequest", 23, Sess
                             sbe::Field<"timeout", 8, std::int64_t>, sbe::Field<"verb", 9, ControlVerbType>,
                             sbe::Data<"name", 10, sbe::VarAscii>, sbe::Data<"replica", 11, sbe::VarAscii>> {};
 
-// The next two messages are only for display: the leader bases no decision on them. Earlier builds ignore
-// them.
+// The next two messages are only for display: the leader bases no decision on them.
 
 /// The version of the application that a writing replica runs.
 struct ReplicaVersion : sbe::Message<SequencerSchema, "ReplicaVersion", 24, SessionField, SourceField,
@@ -241,7 +240,7 @@ struct Standby : sbe::Message<SequencerSchema, "Standby", 25, sbe::Field<"applie
                      sbe::Data<"replica", 4, sbe::VarAscii>> {};
 
 /// A replica could not take or store its snapshot at this log position. The leader passes the reason to the
-/// operator who waits for the snapshot. Earlier builds ignore this message.
+/// operator who waits for the snapshot.
 struct SnapshotFailed : sbe::Message<SequencerSchema, "SnapshotFailed", 26, SessionField, SourceField,
                             sbe::Field<"position", 7, std::int64_t>, sbe::Data<"reason", 8, sbe::VarUtf8>> {};
 /// The longest reason for a failed snapshot. A longer one is truncated.
@@ -249,7 +248,7 @@ struct SnapshotFailed : sbe::Message<SequencerSchema, "SnapshotFailed", 26, Sess
 inline constexpr std::size_t kSnapshotReasonMax = 240;
 
 /// A replica tells the leader which version it acts as, so that the leader takes outputs only from the active
-/// version. From level 3 of the log on, a replica sends this to each leader before its first batch.
+/// version. A replica sends this to each leader before its first batch.
 /// position: the replica has followed its application's switches and skips up to this log position.
 struct ActsAs : sbe::Message<SequencerSchema, "ActsAs", 27, SessionField, SourceField,
                     sbe::Field<"position", 7, std::int64_t>, sbe::Field<"version", 8, std::uint32_t>> {};
@@ -258,7 +257,7 @@ struct ActsAs : sbe::Message<SequencerSchema, "ActsAs", 27, SessionField, Source
 /// message. The leader does not log it.
 /// application: the application's name. Empty means the cluster's only application.
 /// needsFreeName: any value but 0 asks the leader to deny the opening if a gateway of the same name is
-/// connected. With kPicksName, a leader at level 5 first replaces the name NAME-n by the lowest free one.
+/// connected. With kPicksName, the leader first replaces the name NAME-n by the lowest free one.
 /// afterEpoch: the last epoch of a gateway that reopens, or 0. If another gateway has opened the name since
 /// that epoch, the leader denies the opening.
 /// historyHigh, historyLow: afterEpoch's history. If the cluster's differs, the leader denies the opening.
@@ -272,12 +271,11 @@ inline constexpr std::uint8_t kPicksName = 2;
 /// OpenAnswer. An idle gateway sends it to the leader periodically, for display in the status.
 /// application: the source id of the application that the gateway writes to.
 /// source: the gateway's id. The leader's answer leaves it unset.
-/// mayReopen: 1 if the log has level 4, so that every leader supports OpenFor's `afterEpoch`.
+/// mayReopen: always 1; gateways of 0.5.0 read it.
 struct Recipient
     : sbe::Message<SequencerSchema, "Recipient", 29, SessionField, SourceField,
           sbe::Field<"application", 7, std::uint16_t>, sbe::Field<"mayReopen", 8, std::uint8_t>> {};
-/// A longer form of Recipient, in which a writer also reports facts for the status. Earlier leaders read it
-/// as a Recipient.
+/// A longer form of Recipient, in which a writer also reports facts for the status.
 /// lacksFrom: normally 0. When a gateway's feed has been silent for a long time, this is the first index that
 /// the gateway has not received.
 /// placement: the writer's kind of port, its processor core, and whether it busy-spins, encoded as in
@@ -286,8 +284,7 @@ struct RecipientAndState
     : sbe::Message<SequencerSchema, "RecipientAndState", Recipient::kId, SessionField, SourceField,
           sbe::Field<"application", 7, std::uint16_t>, sbe::Field<"mayReopen", 8, std::uint8_t>,
           sbe::Field<"lacksFrom", 9, std::uint64_t>, sbe::Field<"placement", 10, std::int32_t>> {};
-/// A longer form of ActsAs, whose knowsRepairs says that the replica supports level 4 of the log. Earlier
-/// leaders read it as an ActsAs.
+/// A longer form of ActsAs, whose knowsRepairs is always 1; leaders of 0.5.0 read it.
 struct ActsAsWithRepairs
     : sbe::Message<SequencerSchema, "ActsAsWithRepairs", ActsAs::kId, SessionField, SourceField,
           sbe::Field<"position", 7, std::int64_t>, sbe::Field<"version", 8, std::uint32_t>,
@@ -313,7 +310,7 @@ struct OpenAnswer
           sbe::Field<"index", 11, std::uint64_t>, sbe::Field<"position", 12, std::int64_t>> {};
 
 /// Tells a gateway the cluster's history and the leader's term, which the gateway records in its bookmarks.
-/// This message precedes the OpenAnswer. Earlier builds ignore it.
+/// This message precedes the OpenAnswer.
 struct OpenHistory : sbe::Message<SequencerSchema, "OpenHistory", 45, SessionField,
                          sbe::Field<"openId", 7, std::uint64_t>, sbe::Field<"historyHigh", 8, std::uint64_t>,
                          sbe::Field<"historyLow", 9, std::uint64_t>, sbe::Field<"term", 10, std::int64_t>> {};
@@ -360,10 +357,9 @@ enum class Hold : std::uint8_t {
 struct HoldType : sbe::Enum<"Hold", Hold, sbe::Value<"NONE", Hold::kNone>, sbe::Value<"OTHER", Hold::kOther>,
                       sbe::Value<"OVERLOADED", Hold::kOverloaded>, sbe::Value<"LIMITED", Hold::kLimited>> {};
 
-/// A longer form of Progress, which also describes the queue of the gateway's application. Earlier builds
-/// read it as a Progress. share: the gateway's equal part of that queue, in messages. It is 0 if the queue
-/// has no limit. wait: the microseconds from the leader to the answer. application: its name, only with
-/// Hold::kOverloaded.
+/// A longer form of Progress, which also describes the queue of the gateway's application. share: the
+/// gateway's equal part of that queue, in messages. It is 0 if the queue has no limit. wait: the microseconds
+/// from the leader to the answer. application: its name, only with Hold::kOverloaded.
 struct ProgressAndQueue
     : sbe::Message<SequencerSchema, "ProgressAndQueue", Progress::kId, TermField, SessionField, SourceField,
           EpochField, sbe::Field<"next", 7, std::uint64_t>, sbe::Field<"sequenced", 8, std::uint64_t>,

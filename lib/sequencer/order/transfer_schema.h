@@ -65,7 +65,7 @@ struct SnapshotRead
 
 /// Asks the leader to describe a snapshot that is still being uploaded, so that the new version in a
 /// hand-over can begin to fetch it early. The log may never list that snapshot. The answer is
-/// VisitFault::kGone if there is no such upload, and VisitFault::kUnknown from an older leader.
+/// VisitFault::kGone if there is no such upload.
 struct ArrivalQuery : sbe::Message<TransferSchema, "ArrivalQuery", 6, TransferApplicationField,
                           TransferVersionField, TransferIndexField> {};
 

@@ -206,6 +206,12 @@ class ClaimFinder {
     void add_old_replicas(const SourceState& source) {
         const ClaimedApplication* application = inputs_.claims.find(source.name);
         const bool has_kept = application != nullptr && !application->snapshots.empty();
+        // Until the members have a snapshot, the state may exist only in the folder of a replica that is
+        // down.
+        const bool is_only_start =
+            application == nullptr ||
+            (!has_kept && std::ranges::any_of(application->versions,
+                              [this](const VersionUse& use) { return inputs_.is_recent(use.seen_ns); }));
         bool has_snapshot = false;
         for (const ReplicaSnapshot& snapshot : source.snapshots) {
             if (!is_unretired(inputs_.claims, source, snapshot)) {
@@ -220,13 +226,12 @@ class ClaimFinder {
                                                      (upgraded != nullptr && !upgraded->said.from_start));
             const std::int64_t seen_ns =
                 std::max(snapshot.time_ns, old_replicas_.seen_ns(source.id, snapshot.replica));
-            if (!is_replaced && inputs_.is_recent(seen_ns)) {
+            if (!is_replaced && (is_only_start || inputs_.is_recent(seen_ns))) {
                 add(HolderKind::kOldReplica, source.name, "replica '" + snapshot.replica + "'",
                     snapshot.position);
             }
         }
-        if (application == nullptr && !has_snapshot &&
-            inputs_.is_recent(old_replicas_.seen_ns(source.id, ""))) {
+        if (application == nullptr && !has_snapshot) {
             add(HolderKind::kOldReplica, source.name, "no snapshot", 0);
         }
     }
@@ -240,13 +245,9 @@ class ClaimFinder {
 
 void OldReplicas::observe(const OrderState& order) {
     for (const SourceState& source : order.applications()) {
-        auto& replicas = seen_[source.id];
-        if (replicas.empty() || !source.writers.empty()) {
-            replicas[""] = order.time_ns();
-        }
         for (const Writer& writer : source.writers) {
             if (std::ranges::count(source.snapshots, writer.replica, &ReplicaSnapshot::replica) > 0) {
-                replicas[writer.replica] = order.time_ns();
+                seen_[source.id][writer.replica] = order.time_ns();
             }
         }
     }

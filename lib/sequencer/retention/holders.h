@@ -30,13 +30,12 @@ struct Claim {
     bool is_quiet = false;
 };
 
-/// Records when the replicas of older builds were last connected. The log has no such record, so each member
-/// tracks it from its own start on.
+/// Records when the replicas that keep snapshots only in their folders were last connected. The log has no
+/// such record, so each member tracks it from its own start on.
 class OldReplicas {
   public:
     void observe(const OrderState& order);
-    /// Returns when the replica was last connected, or 0 if it never was. An empty `replica` matches any
-    /// replica of the source.
+    /// Returns when the replica was last connected, or 0 if it never was.
     [[nodiscard]] std::int64_t seen_ns(SourceId source, std::string_view replica) const;
 
   private:

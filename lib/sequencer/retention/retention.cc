@@ -239,9 +239,6 @@ bool Retention::drop_one(const RetentionInputs& inputs) {
 // ---- replicas
 
 Result<HeartbeatAnswer> Retention::on_heartbeat(ReplicaHeartbeat heartbeat, Principal principal) {
-    if (!is_active()) {
-        return HeartbeatAnswer{.standing = Standing::kFirstLevel};
-    }
     follow_leadership();
     FULMAR_TRY_VOID(check_history(heartbeat));
     const ClaimedApplication* application = claims_.find(heartbeat.name);
@@ -387,11 +384,9 @@ HeartbeatAnswer Retention::answer_about(const ClaimedApplication& application) c
         .history_low = history.low,
         .log_begin = inputs.begin,
         .withdrawn_at = application.withdrawn_at,
-        .is_forbidden = inputs.is_disputed(application)};
-    if (host_.history().level >= cluster::Level::kFast) {
-        answer.active = application.active_version();
-        answer.rules = application.rules;
-    }
+        .is_forbidden = inputs.is_disputed(application),
+        .active = application.active_version(),
+        .rules = application.rules};
     std::copy_if(application.snapshots.rbegin(), application.snapshots.rend(),
         std::back_inserter(answer.snapshots), [&](const KeptSnapshot& each) {
             return each.place.position >= inputs.begin && !is_to_withdraw(inputs, application, each);

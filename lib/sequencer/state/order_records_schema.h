@@ -19,7 +19,7 @@ struct SnapshotOrder : sbe::Message<SnapshotSchema, "SnapshotOrder", 7, sbe::Fie
                            sbe::Field<"timestamp", 2, ClusterTime>> {};
 
 /// One record for each source, sorted by id (SourceState in order/order_state.h). If a replica of the source
-/// has ever diverged, a SnapshotDispute is appended to the record. Older builds skip the appended part.
+/// has ever diverged, a SnapshotDispute is appended to the record.
 struct SnapshotSource
     : sbe::Message<SnapshotSchema, "SnapshotSource", 8, sbe::Field<"source", 1, std::uint16_t>,
           sbe::Field<"kind", 2, SourceKindType>, sbe::Field<"epoch", 3, std::uint32_t>,
@@ -110,7 +110,7 @@ using SnapshotRuleWith = sbe::Message<SnapshotSchema, "SnapshotRule", 23, Fields
 /// One record for each change of the preceding SnapshotApplication's rules, such as a switch or a skip.
 struct SnapshotRule : WithRuleFields<SnapshotRuleWith> {};
 /// Marks a switch that can still be undone, because the new version has written nothing yet. This byte
-/// follows the switch's SnapshotRule. Older members ignore it.
+/// follows the switch's SnapshotRule.
 inline constexpr std::byte kUntriedMark{1};
 
 /// One record for each limit in force, with the fields of its entry `Limited`. These follow the retirements,

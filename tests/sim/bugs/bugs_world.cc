@@ -75,11 +75,6 @@ void BugsWorld::add_faulty(const std::string& name, sequencer::VersionRange vers
 // ---- the story
 
 void BugsWorld::live() {
-    // A replica that has begun at level 1 registers only after the upgrade. No log is kept for it until then.
-    if (member_options_.first_level == cluster::Level::kFirst) {
-        await("the engine has registered",
-            [this] { return oracle_.claims().find(HistoryOracle::kRequired) != nullptr; });
-    }
     if (aims_at_cut_hand_over_) {
         hand_over_parked();
     }

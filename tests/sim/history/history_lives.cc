@@ -178,9 +178,7 @@ int SeekerLife::poll(Instant now) {
         return visitor_.poll(now);
     }
     if (const auto& error = locator_->error(); !error) {
-        if (!locator_->result().is_fallback) {
-            oracle_.on_found(wanted_, locator_->result().place);
-        }
+        oracle_.on_found(wanted_, locator_->result().place);
     } else if (error->reason == EndReason::kLogPurged) {
         oracle_.on_gone(wanted_);
     } else {
@@ -192,7 +190,7 @@ int SeekerLife::poll(Instant now) {
 }
 
 int EndLife::poll(Instant now) {
-    if (!check_.is_answered() && check_.poll(now) && check_.is_confirmed()) {
+    if (!check_.is_answered() && check_.poll(now)) {
         oracle_.on_end(asked_, check_.position());
     }
     return 0;

@@ -99,7 +99,7 @@ void HistoryWorld::add_hosts() {
     member.session_timeout = milliseconds(1'500);
     member.announced_leader_timeout = milliseconds(750);
     member.log_term_length = member.segment_length = MemberDirectory::kSegmentLength;
-    member.first_level = draws_.chance(0.3) ? cluster::Level::kFirst : cluster::kNewestLevel;
+    member.first_level = draws_.chance(0.3) ? cluster::kOldestServedLevel : cluster::kNewestLevel;
     sequencer::LeaderOptions leader{.log_max = kLogMax, .recovery_time = seconds(10)};
     if (draws_.chance(0.5)) {
         leader.retention = seconds(2);
@@ -197,7 +197,7 @@ void HistoryWorld::add_processes() {
         return std::make_unique<BackupLife>(
             client, visitor_options(true), backup_disks_.back(), nodes_.back()->clock(), draws_.next());
     });
-    backup_->die(kForEver);  // It needs level 2.
+    backup_->die(kForEver);
     operator_ = &add("operator", *nodes_.front(),
         [this](Client& client) { return std::make_unique<CommandLife>(client, command_); });
 }
@@ -370,7 +370,7 @@ void HistoryWorld::live() {
 HistoryWorldResult HistoryWorld::run() {
     await("the first input is answered",
         [this] { return oracle_.last_input() > 0 && oracle_.unanswered() == 0; });
-    if (member_options_.first_level == cluster::Level::kFirst) {
+    if (member_options_.first_level == cluster::kOldestServedLevel) {
         upgrade();
     }
     backup_->die(milliseconds(draws_.between(0, 1'000)));

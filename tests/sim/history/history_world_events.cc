@@ -54,7 +54,8 @@ void HistoryWorld::upgrade() {
     run_for(milliseconds(draws_.between(0, 500)));
     command_ = cluster::encode_visit<cluster::OperatorRequest>(
         [](auto& request) { request.template set<"verb">(cluster::OperatorVerb::kUpgrade); });
-    await("the level is raised", [this] { return !oracle_.branches().empty(); });
+    await("the level is raised",
+        [this] { return leader() != nullptr && leader()->member()->state().history().has_cautions(); });
     command_.clear();
     result_.count(HistoryCount::kUpgraded);
 }

@@ -21,8 +21,8 @@ class CrowdLife final : public SimProcess::Life {
   public:
     explicit CrowdLife(Client& client) : client_(client) {}
 
-    sequencer::LastingGateway& add(const RequesterOptions& options, std::uint64_t seed) {
-        sequencer::LastingGateway& gateway = gateways_.emplace_back(options, seed);
+    sequencer::LastingGateway& add(const RequesterOptions& options) {
+        sequencer::LastingGateway& gateway = gateways_.emplace_back(options);
         gateway.use(client_, options.sequencer.channel);
         return gateway;
     }
@@ -127,7 +127,7 @@ class GatewaysWorld {
             .name = name,
             .application = kApplication,
             .shares_name = shares_name};
-        return {&crowd->add(options, draws_.next()), crowd};
+        return {&crowd->add(options), crowd};
     }
 
     bool await_open() {

@@ -231,9 +231,7 @@ bool Stage::start() {
         if (life == nullptr || !life->is_live() || leader() == nullptr) {
             return "the replica is not live";
         }
-        return leader()->member()->state().history().level < cluster::Level::kInbox
-                   ? "the log is below level 5"
-                   : "";
+        return "";
     });
 }
 

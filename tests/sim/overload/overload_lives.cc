@@ -41,11 +41,11 @@ void WorkerLife::on_message(const Sequenced& message, Turn& turn) {
     turn.reply(bytes_of(job.number));
 }
 
-void Callers::add(RequesterOptions options, std::uint64_t seed) {
+void Callers::add(RequesterOptions options) {
     if (options.reads == Reads::kInboxAndPublished) {
         options.on_message = [this](const Sequenced& /*message*/) { ++tally.published; };
     }
-    gateways_.emplace_back(options, seed).use(client_, options.sequencer.channel);
+    gateways_.emplace_back(options).use(client_, options.sequencer.channel);
 }
 
 bool Callers::is_open() const {

@@ -96,7 +96,7 @@ class Callers final : public SimProcess::Life {
     Callers(Client& client, inboxes::Stage& stage, JobLedger& ledger)
         : client_(client), stage_(stage), ledger_(ledger) {}
 
-    void add(RequesterOptions options, std::uint64_t seed);
+    void add(RequesterOptions options);
     void close_all() { gateways_.clear(); }
     /// Makes requests from now on, one in each interval. An interval of 0 stops that.
     void offer(Duration interval);

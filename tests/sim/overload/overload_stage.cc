@@ -89,7 +89,8 @@ void OverloadStage::add_gateways(Callers& callers, RequesterOptions options, int
     for (int i = 0; i < gateways; ++i) {
         options.name = name + "-" + std::to_string(i);
         options.sequencer = stage_.options_at(machine, options.name);
-        callers.add(options, draws_.next());
+        callers.add(options);
+        (void)draws_.next();  // The pinned seeds count on this draw.
     }
     await(kSetUpTimeout, "the openings of " + name, [&callers] { return callers.is_open(); });
 }

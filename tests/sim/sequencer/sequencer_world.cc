@@ -151,7 +151,7 @@ void SequencerWorkload::configure(cluster::MemberOptions& member) {
     // The log stays whole, for who begins with it.
     member.log_term_length = 256 * 1024;
     member.segment_length = 4 * 1024 * 1024;
-    member.first_level = level_draws_.chance(0.35) && !switches_ && !is_eager_ ? cluster::Level::kFirst
+    member.first_level = level_draws_.chance(0.35) && !switches_ && !is_eager_ ? cluster::kOldestServedLevel
                                                                                : cluster::kNewestLevel;
     options_.running_hashes = 2 * level_draws_.below(3);
     member.authenticator = &names_authenticator();

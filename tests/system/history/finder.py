@@ -4,7 +4,7 @@ import os
 import shutil
 import signal
 
-from harness import FULMAR, SystemTest, await_that, copy_while_running, json_lines, main, run
+from harness import FULMAR, SystemTest, await_that, json_lines, main, run
 from harness.cluster import Cluster
 from harness.network import Loopback
 
@@ -61,7 +61,7 @@ class Finding(SystemTest):
         self.cluster.start(self.leader)
 
     def test_a_purged_log_is_searched_before_and_after_a_restart(self):
-        self.members(level=1)
+        self.members(sequencer={'retention': '0'})
         first = self.gateway('--count', 2500, '--length', 1000, '--quiet', 1)
         for _ in range(2):
             self.snapshot()
@@ -110,7 +110,7 @@ class Finding(SystemTest):
         self.assert_ends(self.start([PEER, 'gateway', *self.where, '--bookmark', foreign]), 'OTHER_HISTORY', 'does not descend')
 
     def test_a_gateway_that_has_gone_back_for_old_causes_outlives_a_purge(self):
-        self.members(level=1)
+        self.members(sequencer={'retention': '0'})
         self.gateway('--count', 4000, '--length', 1000, '--quiet', 1)
         bookmark = self.gateway('--count', 2)[1]['bookmark']
         # It answers from the first message on, so the gateway goes back to the beginning of the log.
@@ -153,32 +153,6 @@ class Finding(SystemTest):
         opened = self.gateway('--bookmark', kept)[0]
         self.assertEqual((opened['survived_index'], opened['survived_sequence'], opened['is_history_changed']), (cut, 5, 1))
         self.assert_ends(gateway, 'OTHER_HISTORY', 'recovered')
-
-    def test_a_bookmark_shows_a_loss_that_begins_no_history(self):
-        self.members(3, level=1)
-        kept = self.gateway('--count', 5)[-1]['done']
-        stored = [FULMAR, 'sequencer', 'log', '--member-dir', self.leader.dir, '--to', index_of(kept)]
-        await_that(lambda: run(stored).returncode == 0, 'the log in the files')
-        disk = f'{self.leader.dir}.disk'
-        copy_while_running(self.leader.dir, disk)
-        lost = self.gateway('--count', 20)[-1]['done']
-        for member in self.cluster.members:
-            member.kill()
-        shutil.rmtree(self.leader.dir)
-        os.rename(disk, self.leader.dir)
-        others = ','.join(str(member.id) for member in self.cluster.members if member is not self.leader)
-        recovered = run([FULMAR, 'cluster', 'recover', self.leader.dir, '--give-up', others])
-        self.assertEqual(recovered.returncode, 0, recovered.output())
-        self.cluster.start(self.leader)
-
-        # At level 1 no history begins, and the new log gives the lost indexes and the lost epoch again.
-        self.gateway('--count', 40, '--quiet', 1)
-        opened = self.gateway('--bookmark', lost)[0]
-        self.assertEqual((opened['survived_sequence'], opened['is_history_changed']), (0, 1))
-        self.assertTrue(index_of(kept) <= opened['survived_index'] < index_of(lost) - 20, (kept, opened, lost))
-        opened = self.gateway('--bookmark', kept)[0]
-        self.assertEqual((opened['survived_index'], opened['survived_sequence'], opened['is_history_changed']),
-                         (index_of(kept), 5, 0))
 
     def test_a_reader_of_a_replaced_cluster_ends(self):
         self.members()

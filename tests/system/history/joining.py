@@ -15,13 +15,11 @@ class Joining(BackupTest):
         self.cluster.leader()
         return status
 
-    def test_at_a_snapshot_that_ends_a_term_whose_beginning_is_purged(self):
-        # From level 4 on, the command's record follows its snapshot.
-        self.members(level=3, **{'serve-backups': True, 'snapshot-interval': '0'})
+    def test_at_a_snapshot_in_a_term_whose_beginning_is_purged(self):
+        self.members(**{'serve-backups': True, 'snapshot-interval': '0'})
         for _ in range(20):
             self.ask('cluster', 'put', 'key', 'x' * 15_000, *self.at)
         first = self.snapshot_and_restart()
-        self.assertEqual(first['snapshot'], first['commit'])
         self.once()
         self.ask('cluster', 'put', 'key', 'last', *self.at)
         self.snapshot_and_restart()

@@ -1,5 +1,6 @@
 """A cluster's level and history: at its creation, by `fulmar cluster upgrade`, and after `fulmar cluster recover`."""
 import json
+import os
 import shutil
 
 from harness import FULMAR, await_that, json_lines, main, run
@@ -32,10 +33,10 @@ class Levels(ClusterTest):
 
     def test_only_an_operator_raises_the_level_and_only_with_every_member(self):
         self.start_members([0, 1])
-        self.start_members([2], 'level = 1')
+        self.start_members([2], 'level = 6')
         leader = self.leader()
         self.await_named_disks()
-        self.assertEqual([(status['level'], status['history']) for status in self.all_status()], [(1, None)] * 3)
+        self.assertEqual([status['level'] for status in self.all_status()], [6] * 3)
 
         absent, follower = (member for member in MEMBERS if member != leader)
         self.nodes[absent].kill()
@@ -44,33 +45,36 @@ class Levels(ClusterTest):
         self.assert_refused(self.verb(follower, 'upgrade'), 1, waits)
         self.start_members([absent])
         await_that(lambda: 'fulmar cluster upgrade' in self.verb(leader, 'status').stdout, 'the advice to upgrade', 30)
-        self.assertEqual(self.status(leader)['level'], 1)
+        self.assertEqual(self.status(leader)['level'], 6)
 
         for _ in range(2):
             done = self.verb(follower, 'upgrade', '--json')
             self.assertTrue(done.returncode == 0 and json.loads(done.stdout)['finished'], done.output())
         history = self.common_history()
         self.assertEqual([line['text'].split()[:2] for line in self.events(self.directory(leader)) if line['kind'] == 'history'],
-                         [[f'{history}:', 'upgraded']])
+                         [[f'{history}:', 'created']])
         self.snapshot()
         self.nodes[absent].kill()
-        self.start_members([absent], 'level = 1')
+        self.start_members([absent], 'level = 6')
         self.assertEqual(self.common_history(), history)
         self.assert_equal_states()
 
+    def test_a_lower_level_is_refused_with_its_step(self):
+        self.assert_refused(run([os.environ['FULMAR_NODE'], '--level', 5]), 2, '"Members serve from level 6"')
+
     def test_a_recovery_keeps_a_level_that_rose_within_the_history(self):
-        self.start_members(more='level = 2')
+        self.start_members(more='level = 6')
         leader = self.leader()
         created = self.common_history()
         self.await_named_disks()
-        self.assertEqual(self.status(leader)['level'], 2)
+        self.assertEqual(self.status(leader)['level'], 6)
         await_that(lambda: self.verb(leader, 'upgrade').returncode == 0, 'the upgrade', 30)
         self.assertEqual((self.status(leader)['level'], self.common_history()), (7, created))
         self.stop_members()
         others = ','.join(str(member) for member in MEMBERS if member != leader)
         self.assertEqual(run([FULMAR, 'cluster', 'recover', self.directory(leader), '--give-up', others]).returncode, 0)
         self.assertEqual([line['text'].split()[-1] for line in self.events(self.directory(leader))
-                          if line['kind'] in ('history', 'level')], ['2', '7', '7'])
+                          if line['kind'] in ('history', 'level')], ['6', '7', '7'])
 
     def test_each_recovery_draws_a_history_and_a_term(self):
         self.start_members()
@@ -83,7 +87,7 @@ class Levels(ClusterTest):
         self.assertEqual([kind for kind in kinds if kind != 'term'][:2], ['history', 'membership'])
 
         copy = shutil.copytree(self.directory(0), f'{self.scratch}/copy')
-        self.assertIn('readers of older versions cannot be told', run([FULMAR, 'cluster', 'recover', copy]).stdout)
+        self.assertIn('readers that are ahead of it are told so', run([FULMAR, 'cluster', 'recover', copy]).stdout)
         other, done = (json.loads(run([FULMAR, 'cluster', 'recover', directory, '--give-up', '1,2', '--json']).stdout)
                        for directory in (copy, self.directory(0)))
         self.assertEqual(done['history'], created)

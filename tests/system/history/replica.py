@@ -163,29 +163,6 @@ class Replicas(SystemTest):
         failed = run([FULMAR, 'sequencer', 'snapshot', 'forgetful', '--dir', self.leader.driver_dir])
         self.assertIn('forgets a part of the state', failed.stderr)
 
-    def test_a_follower_with_several_applications_moves_on_with_an_upgrade(self):
-        self.member(level=1)
-        replica = self.replica()
-        both = ('observe', '--names', 'one,two', '--snapshots', self.folder)
-        observer = self.live(*both)
-        self.send(5)
-        self.assertEqual(observer.stop(), 0)
-        with open(self.stored()[-1], 'rb') as file:
-            self.assertEqual(file.read(12)[8:], b'\1\0\0\0', 'earlier builds can read it')
-        observer = self.live(*both)
-        self.assertRegex(observer.stdout, r'^one 5 .* in its folder\ntwo 5 .* in its folder')
-        self.command('cluster', 'upgrade')
-        for name in ('one', 'tally', 'two'):
-            self.send(5)
-            await_that(lambda name=name: run([FULMAR, 'sequencer', 'snapshot', name, '--dir',
-                                              self.leader.driver_dir]).returncode == 0, f'a snapshot of {name}')
-        self.send(5)
-        observer.kill()
-        replica.kill()
-        self.assertIn('from member 0', self.replica().await_line('began with'))
-        self.assertRegex(self.live(*both[:3]).stdout, r'^one 25 .* from member 0\ntwo 25 .* from member 0')
-        self.assertEqual(self.send(), 26)
-
 
 if __name__ == '__main__':
     main()

@@ -1,5 +1,5 @@
 """What a member, a replica and a backup once stored at level 2 (tests/golden/history), opened by today's programs. Also the
-directories of the release 579fdcf, whose level is raised."""
+directories of level 1, whose level is raised."""
 import json
 import os
 import shutil
@@ -60,7 +60,7 @@ class StoredHistory(HistoryTest):
     def test_a_rise_from_level_2_keeps_the_history_and_the_snapshots(self):
         facts, = self.unpack('history')['facts']
         self.start_from('node0')
-        self.assertEqual(self.leader.status()['level'], 2)
+        self.assertEqual(self.leader.status()['level'], 6)
         self.order_member('cluster', 'upgrade')
         status = self.leader.status()
         self.assertEqual((status['level'], status['history'], status['branch']), (7, facts['history'], facts['branch']))
@@ -85,10 +85,10 @@ class StoredHistory(HistoryTest):
     def test_the_directories_of_the_release_reach_the_newest_level(self):
         sources = self.unpack('release-579fdcf/sequencer')['sources']
         self.start_from('node0', 'node1', 'node2')
-        self.assertEqual(self.leader.status()['level'], 1)
+        self.assertEqual(self.leader.status()['level'], 6)
         await_that(lambda: not self.leader.status()['upgrade_waits_for'], 'all members have reported', 30)
         self.order_member('cluster', 'upgrade')
-        replica, _ = self.start_replica('c', '--snapshots', f'{self.stored}/c')
+        replica, _ = self.start_replica('c', '--no-await-switch', '--snapshots', f'{self.stored}/c')
         # The replica's snapshot has three answers that were never sent.
         answered = next(source['sequence'] for source in sources if source['name'] == 'counter') + 3
         self.assertEqual(self.ask(2), answered + 2)
@@ -96,6 +96,23 @@ class StoredHistory(HistoryTest):
         self.assertIn('from member', self.start_replica('empty')[1])
         replica.kill()
         self.assertEqual(self.ask(2), answered + 4)
+
+    def test_a_raise_keeps_the_log_of_a_snapshot_that_is_only_in_a_folder(self):
+        self.stored = os.path.join(self.scratch, 'stored')
+        shutil.unpack_archive(os.path.join(GOLDEN, 'history/first-level.tar.xz'), self.stored)
+        self.members(1, lambda directory: shutil.copytree(f'{self.stored}/node0', f'{directory}/node0'),
+                     **{**SETTINGS, 'sequencer': {'enabled': True, 'retention': '0'}})
+        for _ in range(2):  # A purge would follow the second one.
+            before = self.leader.status()['snapshot']
+            self.order_member('cluster', 'snapshot')
+            await_that(lambda before=before: self.leader.status()['snapshot'] > before, "the member's snapshot", 30)
+        await_that(lambda: "replica 'a'" in self.order_member('sequencer', 'status'), 'the claim in the status', 10)
+        replica = self.peer('count', '--replica', 'a', '--snapshots', f'{self.stored}/a')
+        await_that(lambda: 'switch counter --to VERSION' in replica.output(), 'the advice', 30, replica)
+        self.order_member('sequencer', 'switch', 'counter', '--to', 1)
+        replica.await_line('live at index', 30)
+        self.assertIn('in its folder', replica.await_line('began with'))
+        self.assertEqual(self.ask(1), 30_002)
 
 
 if __name__ == '__main__':

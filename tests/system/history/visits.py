@@ -78,12 +78,6 @@ class Logins(SequencerTest):
         self.assertEqual(json.loads(self.describe('--login', 'trader:secret').stdout)['sequencer'], 1)
         self.assertRegex(self.first_message('--credentials-file', self.login('trader')).stdout, '^1 ')
 
-    def test_a_cluster_that_began_at_the_first_level_replays_only_after_a_login_too(self):
-        self.begin(level=1)
-        self.assert_refused(self.first_message(), 1, '--credentials-file')
-        self.assert_refused(self.describe('--snapshot', '0'), 1, 'must log in')
-        self.assertRegex(self.first_message('--credentials-file', self.login('trader')).stdout, '^1 ')
-
 
 if __name__ == '__main__':
     main()

@@ -42,7 +42,7 @@ class RemoteCommands(SequencerTest):
         self.assertTrue(self.leader.status()['suspended'])
 
     def test_every_verb(self):
-        self.members_with_operator(3, level=3, **ALLOWED)
+        self.members_with_operator(3, level=6, **ALLOWED)
         members = self.cluster.members
         await_that(lambda: self.leader.status()['failures_bearable'] == 1, 'three sound voters', 30)
         for words in (['upgrade'], ['suspend'], ['resume'], ['transfer', (self.leader.id + 1) % 3]):

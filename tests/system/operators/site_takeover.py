@@ -12,7 +12,7 @@ from harness.site_rig import HOSTS, MEMBER, SMALL_MEMBER, SiteRig, add_settings,
 
 BANK = os.path.join(os.environ.get('FULMAR_EXAMPLES', 'build/apps/examples'), 'bank')
 SAMPLE = pathlib.Path(__file__).resolve().parents[2] / 'golden/standby/old-copy.tar.xz'
-KEYS = SAMPLE.parents[1] / 'release-93c2c880/site_json_keys.txt'
+KEYS = SAMPLE.parents[1] / 'release-e29665a5/site_json_keys.txt'
 MAIN = '10.0.0.20'
 
 

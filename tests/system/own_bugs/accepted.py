@@ -77,19 +77,6 @@ class Accepted(BookTest):
         self.live('a').await_line('the snapshot at index')
         self.assertEqual(desk.ask('state'), 'position 17 timers 0 drift 0')
 
-    def test_below_level_4_it_says_what_it_cannot_do(self):
-        self.members(level=3)
-        replica = self.live('a', bug='clock')
-        desk = self.gateway()
-        desk.ask(5, 'odd')
-        self.replace(replica)
-        self.await_advice()
-        self.assertIn('will diverge at the same index, since the cluster is below level 4', self.do('continue', 'book'))
-        self.assertIn('fulmar cluster upgrade', self.tool('continue', 'book').stderr)
-        self.assert_done(run([FULMAR, 'cluster', 'upgrade', '--dir', self.leader.driver_dir]))
-        self.do('continue', 'book')
-        await_that(lambda: desk.ask(0) == 'position 5', 'an answer', 30)
-
 
 if __name__ == '__main__':
     main()

@@ -91,12 +91,10 @@ class Apart(BookTest):
         await_that(lambda: 'gateway_held' not in top(self.clients.dir), 'the end of the hold', 30)
 
     def test_a_copy_that_is_not_listed_leaves_no_trace(self):
-        for level in (1, 5):
-            self.members(sequencer={'applications': ['book']}, level=level)
-            book = self.running('book')
-            self.assert_ends(self.begin('a', app='test-copy'), "does not have 'test-copy' in `sequencer.applications`")
-            self.assertNotIn('test-copy', self.do('status', '--json'))
-            book.stop()
+        self.members(sequencer={'applications': ['book']})
+        self.running('book')
+        self.assert_ends(self.begin('a', app='test-copy'), "does not have 'test-copy' in `sequencer.applications`")
+        self.assertNotIn('test-copy', self.do('status', '--json'))
 
     def test_a_list_that_comes_later_ends_nothing_without_an_operator(self):
         self.members(3)

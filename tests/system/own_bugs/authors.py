@@ -41,13 +41,13 @@ class Authors(BookTest):
             self.assertIn('by login:operator stage done recorded 2', self.export(*flags))
 
     def test_commands_through_a_followers_directory(self):
-        self.members(3, level=3)
+        self.members(3, level=6)
         self.live('a')
         follower, other = (member for member in self.cluster.members if member is not self.leader)
         commands = ['cluster suspend', 'cluster resume', 'cluster snapshot', f'cluster demote {other.id}']
-        for command in ['cluster snapshot', 'cluster upgrade', *commands]:
+        for command in ['cluster upgrade', *commands]:
             self.assert_done(run([FULMAR, *command.split(), '--dir', follower.driver_dir]))
-        self.await_exported([(USER, 'done', 'cluster upgrade'), *carried_out(USER, *commands)])
+        self.await_exported(carried_out(USER, 'cluster upgrade', *commands))
         self.assertEqual(self.exported('--source', 'book'), [])
         self.assertRegex(run([FULMAR, 'cluster', 'log', self.leader.dir]).stdout,
                          rf'{USER} begun cluster suspend\n +\d+ action .*\n.* done cluster suspend')

@@ -1,4 +1,4 @@
-"""Replicas that have a running hash log it from level 4 on, and are still compared with those that have none."""
+"""Replicas that have a running hash log it, and are still compared with those that have none."""
 import json
 import pathlib
 import tarfile
@@ -44,24 +44,6 @@ class RunningHashes(BookTest):
             self.tool('snapshot', 'book', 'a')
             return 'snapshots_disputed' in self.troubles()
         await_that(is_found, 'the difference', 40)
-
-    def test_the_log_has_none_before_level_4(self):
-        self.serve(level=3)
-        self.pass_an_interval()
-        self.assertEqual(self.hashes(function='running_hash'), [])
-        self.assertEqual(run([FULMAR, 'cluster', 'upgrade', '--dir', self.leader.driver_dir]).returncode, 0)
-        await_that(lambda: self.pass_an_interval() or self.hashes(function='running_hash'), 'a running hash', 60)
-
-    def write_sample(self):
-        """Is run by name, as tests/golden/README.md says."""
-        self.serve(level=4)
-        self.do('snapshot', 'book')
-        self.desk.ask('odd')
-        self.pass_an_interval()
-        await_that(lambda: self.hashes(at=1024), 'a running hash', 30)
-        self.leader.kill()
-        with tarfile.open(SAMPLE, 'w:xz') as sample:
-            sample.add(self.leader.dir, pathlib.Path(self.leader.dir).name)
 
     def test_the_stored_sample(self):
         with tarfile.open(SAMPLE) as sample:

@@ -13,46 +13,10 @@ HALTS_SAMPLE = SAMPLE.with_name('halts.tar.xz')
 
 
 class Stored(BookTest):
-    def switch(self, version, **build):
-        replica = self.waiting(f'v{version}', version=version, **build)
-        self.do('switch', 'book', '--to', version, '--timeout', 60)
-        return replica
-
-    def write_sample(self):
-        """Is run by name, as tests/golden/README.md says."""
-        self.members(sequencer={'away-max': '120s'}, level=4)
-        replica, desk = self.live('a', bug='throws-timer'), self.gateway()
-        desk.ask(5, 'timer')
-        replica.wait()
-        self.do('skip', 'book', await_that(lambda: self.source('book')['stopped_at'], 'the fault'))
-        replica = self.live('a', bug='twice')
-        desk.ask('odd', 1)
-        replica.stop()
-        replica = self.live('a')
-        self.await_trouble('diverged')
-        self.do('continue', 'book')
-        desk.ask(1)
-        self.do('snapshot', 'book')
-        replica.stop()
-        replica = self.live('a', bug='throws')
-        last = desk.post('odd', 1)
-        replica.wait()
-        self.await_error(self.begin('a', bug='throws'), 'is parked')
-        self.switch(2)
-        desk.answer(last)
-        self.switch(3).kill()
-        self.assertEqual(run([FULMAR, 'cluster', 'snapshot', '--dir', self.leader.driver_dir]).returncode, 0)
-        await_that(lambda: self.leader.status()['snapshot'] > 0, "the member's snapshot", 30)
-        self.await_trouble('away')
-        self.switch(2)
-        self.assertEqual(desk.ask(1), 'position 9')
-        self.leader.kill()
-        with tarfile.open(SAMPLE, 'w:xz') as sample:
-            sample.add(self.leader.dir, os.path.basename(self.leader.dir))
-
     def test_the_stored_sample(self):
         with tarfile.open(SAMPLE) as sample:
             self.members(fill=sample.extractall)
+        self.assertEqual(self.leader.status()['level'], 6)
         self.live('later', version=2)
         self.assertEqual(self.gateway('later').ask('state'), 'position 9 timers 0 drift 0')
         exported = run([FULMAR, 'sequencer', 'log', '--member-dir', self.leader.dir, '--source', 'book']).stdout
@@ -66,24 +30,11 @@ class StoredInbox(BookTest):
         self.assertEqual(sent.returncode, 0, sent.output())
         return sent.stdout
 
-    def write_sample(self):
-        """Is run by name, as tests/golden/README.md says."""
-        self.members(level=4)
-        self.live('a')
-        self.send(1)
-        for verb in ('upgrade', 'snapshot'):
-            self.assertEqual(run([FULMAR, 'cluster', verb, '--dir', self.leader.driver_dir]).returncode, 0)
-        await_that(lambda: self.leader.status()['snapshot'] > 0, "the member's snapshot", 30)
-        self.assertEqual(self.send(2), 'position 3\n')
-        self.leader.kill()
-        with tarfile.open(INBOX_SAMPLE, 'w:xz') as sample:
-            sample.add(self.leader.dir, os.path.basename(self.leader.dir))
-
     def test_the_stored_sample(self):
         with tarfile.open(INBOX_SAMPLE) as sample:
             self.members(fill=sample.extractall)
         self.live('later')
-        self.assertEqual((self.send(4), self.leader.status()['level']), ('position 7\n', 5))
+        self.assertEqual((self.send(4), self.leader.status()['level']), ('position 7\n', 6))
         self.assertIn('rises to 5', run([FULMAR, 'cluster', 'log', self.leader.dir]).stdout)
 
 
@@ -127,10 +78,6 @@ class StoredLimits(BookTest):
         self.do('limit', 'send', '--remove')
         self.assertEqual(self.send().stdout, 'position 3\n')
         self.assertIn('send may send no messages', run([FULMAR, 'sequencer', 'log', '--member-dir', self.leader.dir]).stdout)
-
-    def test_an_earlier_level_takes_no_limit(self):
-        self.members(level=5)
-        self.assertIn('need level 6', self.limit('send', '--rate', 1).stderr)
 
 
 class StoredHalts(BookTest):

@@ -1,6 +1,6 @@
 """Sealed clients go on under a new leader without a handshake, and whoever takes the dead leader's port feeds them nothing.
 
-Given a release's commit, one gateway and one replica are of that release, which knows nothing of `peer=`."""
+Given a release's commit, one gateway and one replica are of that release."""
 import json
 import sys
 
@@ -27,7 +27,7 @@ class Failover(RolesTest):
         return merge
 
     def test_a_new_leader(self):
-        released = release.build(RELEASE, {'peer': 'tests/system/sequencer_peer'})['peer'] if RELEASE else PEER
+        released = release.build({'peer': 'tests/system/sequencer_peer'})['peer'] if RELEASE else PEER
         leader = self.members(3, level=6 if RELEASE else 7)  # Earlier readers show no pass.
         survivors = [member for member in self.cluster.members if member is not leader]
         stock = self.sealed_driver('stock.gateway', '--secure-peer', 'member', '--receiver-group-tag', PASS)

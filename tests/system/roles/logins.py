@@ -2,7 +2,9 @@
 import os
 import pathlib
 import re
+import shutil
 import signal
+import subprocess
 
 from harness import json_lines, run
 from harness.archive_rig import ARCHIVE, ArchiveTest
@@ -58,6 +60,7 @@ class Feed(LoginsTest):
         self.await_ticks(bob, 1)
         self.await_output(member, 'refused the feed to a reader at 127.0.0.1')
         self.assertNotIn(str(pass_of(b'ann:one')), self.clients.fulmar('stat').stdout)
+        self.assertNotIn(b'%d' % pass_of(b'ann:one'), pathlib.Path(self.clients.dir, 'history.dat').read_bytes())
 
         write_secret(self.logins, 'admin secret\nann new\n')
         member.send_signal(signal.SIGHUP)
@@ -92,10 +95,11 @@ class Feed(LoginsTest):
         self.assertNotIn('live feed', self.verdict(member))
 
     def test_a_cluster_that_began_at_level_1_replays_to_no_stranger(self):
-        (member,) = self.plain(1, level=1, **self.with_logins)
+        (member,) = self.plain(1, **self.with_logins, **{'log-term-length': '256k', 'segment-length': '256k'})
+        shutil.unpack_archive(pathlib.Path(__file__).parents[2] / 'golden/history/first-level.tar.xz', self.scratch)
+        shutil.copytree(f'{self.scratch}/node0', member.dir, dirs_exist_ok=True)
         self.cluster.start_all()
         self.cluster.leader()
-        self.assertEqual(run([FULMAR, 'cluster', 'upgrade', '--dir', member.driver_dir]).returncode, 0)
         self.tool(self.clients, 'sequencer', 'log', '--end')
         self.assert_refused(self.stranger('sequencer', 'log', '--end'), 1, 'must log in')
         self.assert_refused(run([NODE, '--open-replays', 'true']), 2, '"Replays need a login"')
@@ -227,6 +231,22 @@ class Archives(ArchiveTest):
         archive.stop()
         archive = self.archive('archive', None, '--allow-anonymous', 'true')
         self.verb('purge', self.recorded(2, 10), '--archive', archive.channel)
+
+    def test_a_replay_ends_with_its_login(self):
+        logins = write_secret(f'{self.scratch}/logins', 'admin secret\nann one\n')
+        archive = self.archive('archive', None, '--credentials-file', logins, '--topic', 'quotes')
+        self.start([FULMAR, 'pub', '--dir', self.dir, '--topic', 'quotes'], stdin=subprocess.PIPE)
+        as_ann = ['--archive', archive.channel, '--credentials-file', write_secret(f'{self.scratch}/ann', 'ann one\n')]
+        await_that(lambda: self.lines('list', *as_ann), 'the recording', 10)
+        self.start([FULMAR, 'sub', '--dir', self.dir, '--channel', 'aeron:ipc', '--stream', 20000])
+        self.verb('replay', 0, '--follow', '--to', 'aeron:ipc', *as_ann)
+
+        def replays():
+            return int(re.search(r'(\d+) +Archive Replay Sessions', run([FULMAR, 'stat', '--dir', self.dir]).stdout)[1])
+        await_that(replays, 'the replay', 10)
+        write_secret(logins, 'admin secret\n')
+        archive.send_signal(signal.SIGHUP)
+        await_that(lambda: not replays(), 'the end of the replay', 10)
 
     def test_the_package_opens_no_control_channel(self):
         packaged = pathlib.Path(__file__).parents[3] / 'scripts/packaging/fulmar-archive-main.toml'

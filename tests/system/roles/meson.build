@@ -7,10 +7,8 @@ foreach name : ['access', 'failover', 'logins', 'other_users', 'rights', 'rounds
         depends: [fulmard_exe, fulmar_exe, fulmar_node_exe, fulmar_archive_exe, sequencer_peer, roles_peer],
         timeout: 300, kwargs: side_by_side)
 endforeach
-# Each builds its release once, in the user's cache. The readers of the first two releases cannot log in.
-foreach commit : ['f94f2fc1', '725b6284', '4d1ab0a0', '93c2c880', 'e29665a5']
-    test('system roles failover with ' + commit, system_python,
-        args: [files('failover.py'), commit], env: system_env,
-        depends: [fulmard_exe, fulmar_exe, fulmar_node_exe, fulmar_archive_exe, sequencer_peer, roles_peer],
-        suite: ['system', 'long'], timeout: 1200, is_parallel: false)
-endforeach
+# It builds that release once, in the user's cache.
+test('system roles failover with e29665a5', system_python,
+    args: [files('failover.py'), 'e29665a5'], env: system_env,
+    depends: [fulmard_exe, fulmar_exe, fulmar_node_exe, fulmar_archive_exe, sequencer_peer, roles_peer],
+    suite: ['system', 'long'], timeout: 1200, is_parallel: false)

@@ -87,17 +87,6 @@ class Writers(SequencerTest):
         standby.kill()
         self.await_shown(STANDBYS, 0)
 
-    def test_the_log_stays_for_an_application_without_a_snapshot_at_the_first_level(self):
-        self.members(level=1, **{'log-term-length': '256k', 'segment-length': '256k', 'snapshot-interval': '256k'})
-        replica = self.replica('a')
-        self.assert_answered(30_000)
-        self.await_shown(LOG_CLAIM, WHOLE_LOG)
-        await_that(lambda: "'counter' has no snapshot" in self.leader.output(), 'a warning', 30, self.leader.process)
-        self.assertGreater(self.leader.status()['snapshot'], 768 * 1024)
-        self.assertEqual(replica.stop(), 0, replica.output())
-        self.replica('a')
-        self.assertEqual(self.assert_answered(1)['count'], 30_001)
-
     def test_a_cluster_client_on_another_machine_needs_no_channel(self):
         with netns_pair('10.78.0.1/24') as ((members, _), (elsewhere, interface)):
             self.assertEqual(run(['ip', '-n', elsewhere, 'addr', 'add', '10.78.0.2/24', 'dev', interface]).returncode, 0)

@@ -444,9 +444,7 @@ TEST_CASE("member auth: old handshakes, said again at any time, neither open nor
 
 TEST_CASE(
     "member auth: each knows the latest protocol that both read, also when builds are replaced and come back") {
-    constexpr auto kFirst = ProtocolVersion::kFirst;
-    constexpr auto kLater = ProtocolVersion::kComparison;
-    constexpr auto kLatest = static_cast<ProtocolVersion>(7);
+    constexpr auto kLatest = static_cast<ProtocolVersion>(77);
     TwoParties two;
     const auto restart = [&](Party& party, ProtocolVersion protocol) {
         party.options.protocol = protocol;
@@ -454,11 +452,9 @@ TEST_CASE(
         two.settle_in(milliseconds(10));  // when the other may ask again
         REQUIRE(two.speak());
     };
-    CHECK(two.a.auth->protocol() == kFirst);  // nothing is known yet
-    for (const auto& [of_a, of_b] :
-        {std::pair{kFirst, kFirst}, {kFirst, kLater}, {kLater, kLater}, {kLater, kFirst}, {kLatest, kLater},
-            {kLater, kLatest}, {kFirst, kLatest}, {kOwnProtocol, kOwnProtocol}, {kOwnProtocol, kLater},
-            {kOwnProtocol, kLatest}, {kFirst, kOwnProtocol}}) {
+    CHECK(two.a.auth->protocol() == ProtocolVersion::kNone);
+    for (const auto& [of_a, of_b] : {std::pair{kOldestProtocol, kOwnProtocol}, {kOwnProtocol, kOwnProtocol},
+             {kOwnProtocol, kOldestProtocol}, {kLatest, kOwnProtocol}, {kOldestProtocol, kLatest}}) {
         restart(two.a, of_a);
         restart(two.b, of_b);
         CHECK(two.a.auth->protocol() == std::min(of_a, of_b));
@@ -489,19 +485,25 @@ bool lacks_mac(Party& from, Party& to) {
 
 }  // namespace
 
-TEST_CASE("member auth: only two members without a key, and of a new build, drop the MAC") {
-    constexpr std::array kBuilds{ProtocolVersion::kFirst, ProtocolVersion::kHistory, ProtocolVersion::kFast};
+TEST_CASE("member auth: only two members without a key drop the MAC") {
     for (const int key : {0, 1}) {
-        for (const ProtocolVersion of_a : kBuilds) {
-            for (const ProtocolVersion of_b : kBuilds) {
-                WithKeys two(key, of_a, key, of_b);
-                const bool drops = key == 0 && std::min(of_a, of_b) == ProtocolVersion::kFast;
-                CHECK(lacks_mac(two.a, two.b) == drops);  // as the session's first message
-                REQUIRE(two.speak());
-                CHECK(lacks_mac(two.b, two.a) == drops);
-            }
-        }
+        WithKeys two(key, kOwnProtocol, key, kOldestProtocol);
+        CHECK(lacks_mac(two.a, two.b) == (key == 0));  // as the session's first message
+        REQUIRE(two.speak());
+        CHECK(lacks_mac(two.b, two.a) == (key == 0));
     }
+}
+
+TEST_CASE("member auth: nothing passes to or from a member of an older protocol, until it is upgraded") {
+    WithKeys two(1, kOwnProtocol, 1, static_cast<ProtocolVersion>(9));
+    CHECK(two.a.auth->is_other_outdated());
+    CHECK_FALSE(two.a.auth->is_open());
+    CHECK(two.a.hear(two.b.say("vote")).first == AuthVerdict::kUnknownSession);
+    two.b.options.protocol = kOldestProtocol;
+    two.b.start(two.now);
+    two.settle_in(milliseconds(20));
+    CHECK(two.speak());
+    CHECK_FALSE(two.a.auth->is_other_outdated());
 }
 
 TEST_CASE("member auth: without a key, a repeated message and one of an earlier life are still refused") {
@@ -547,29 +549,6 @@ TEST_CASE("member auth: a member with a key keeps its MAC, whatever somebody wit
     const WithKeys unlike(0, kOwnProtocol, 1, kOwnProtocol);
     CHECK_FALSE(unlike.a.auth->is_open());
     CHECK_FALSE(unlike.b.auth->is_open());
-}
-
-/// The first builds take a datagram of their own header and length alone.
-TEST_CASE("member auth: what later builds say in a handshake has the form that the first ones read") {
-    const auto handshake = [](ProtocolVersion protocol) {
-        TwoParties two;
-        two.a.options.protocol = protocol;
-        two.a.start(two.now);
-        std::vector<AuthBytes> said = two.a.due(two.now);
-        two.a.hear(two.b.due(two.now).at(0));
-        const std::vector<AuthBytes> answers = two.a.due(two.now);
-        said.insert(said.end(), answers.begin(), answers.end());
-        return said;
-    };
-    const auto first = handshake(ProtocolVersion::kFirst);
-    const auto own = handshake(kOwnProtocol);
-    REQUIRE(first.size() == 2);
-    REQUIRE(own.size() == first.size());
-    constexpr std::ptrdiff_t kHeaderBytes = 8;
-    for (std::size_t i = 0; i < own.size(); ++i) {
-        CHECK(own[i].size() == first[i].size());
-        CHECK(std::equal(own[i].begin(), own[i].begin() + kHeaderBytes, first[i].begin()));
-    }
 }
 
 TEST_CASE("member auth: who claims to have sent it") {

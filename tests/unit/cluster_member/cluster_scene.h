@@ -122,17 +122,24 @@ class ClusterScene {
     /// Does to a stopped member's directory what `fulmar cluster recover` does.
     void recover(int id, const std::function<void(BranchPlan&)>& amend = {},
         const std::vector<raft::MemberId>& kept = {}) {
+        branch(id, [&](LogOpening& log) {
+            Result<BranchPlan> plan =
+                plan_recovery(log, {lives_, {lives_, 1}}, world_.clock.epoch_ms(), kept);
+            if (plan && amend) {
+                amend(*plan);
+            }
+            return plan;
+        });
+    }
+    /// Appends a branch to a stopped member's log.
+    void branch(int id, const std::function<Result<BranchPlan>(LogOpening&)>& make_plan) {
         Process tool(*this, id);
         MemberOptions as_tool = options;
         as_tool.id = id;
         as_tool.durability = raft::Durability::kQuorum;
         MemberOpening opening(tool.hub, as_tool, {lives_, 1}, world_.clock.epoch_ms());
         finish(opening, tool.hub);
-        Result<BranchPlan> plan =
-            plan_recovery(opening.log(), {lives_, {lives_, 1}}, world_.clock.epoch_ms(), kept);
-        if (plan && amend) {
-            amend(*plan);
-        }
+        const Result<BranchPlan> plan = make_plan(opening.log());
         LogBranching branching(opening.log().take_store(), plan);
         finish(branching, tool.hub);
     }

@@ -9,11 +9,10 @@ using namespace fulmar::cluster::test;
 namespace {
 
 /// One member, and one client that sends a command a millisecond after the answer to the one before.
-double flushes_a_command(Level level, int commands) {
+double flushes_a_command(int commands) {
     ClusterScene scene(1);
     scene.cut_power(0);
     scene.empty_disk(0);
-    scene.options.first_level = level;
     scene.options.segment_length = 4 << 20;  // The ring has its full length then.
     scene.start(0);
     scene.connect();
@@ -27,12 +26,8 @@ double flushes_a_command(Level level, int commands) {
 }  // namespace
 
 TEST_CASE("flushes: a durable command takes one") {
-    const double flushes = flushes_a_command(Level::kFast, 10'000);
+    const double flushes = flushes_a_command(10'000);
     MESSAGE(flushes << " flushes a command");
     CHECK(flushes >= 1.0);
     CHECK(flushes <= 1.1);
-}
-
-TEST_CASE("flushes: below level 3 a member has no ring, and syncs the segment and its sidecar") {
-    CHECK(flushes_a_command(Level::kHistory, 100) >= 2.0);
 }

@@ -479,21 +479,4 @@ TEST_CASE("member records: a kept voter that has committed only an election beyo
     CHECK(scene.member(kept).consensus().term() < kRecoveryTermStep);
 }
 
-TEST_CASE("member records: below level 3 only a removal works, and it stores no record") {
-    ChangingScene scene(2, 0);
-    scene.options.first_level = Level::kHistory;
-    for (const int id : {0, 1}) {
-        scene.cut_power(id);
-        scene.empty_disk(id);
-        scene.start(id);
-    }
-    const int follower = 1 - scene.await_leader();
-    scene.await([&] { return scene.leading().membership().names_disks(); });
-    for (const OperatorVerb verb : {OperatorVerb::kAdd, OperatorVerb::kPromote, OperatorVerb::kDemote}) {
-        CHECK(is_refused_with(scene.ask(verb, follower), "`fulmar cluster upgrade`"));
-    }
-    scene.order(OperatorVerb::kRemove, follower);
-    CHECK(scene.member(scene.await_leader()).state().member_records().empty());
-}
-
 }  // namespace fulmar::cluster::test

@@ -9,7 +9,7 @@ unit_groups += {
     },
     'cluster_member whole': {
         'files': files('address_book_test.cc', 'failover_test.cc', 'flushes_test.cc', 'follower_commit_test.cc', 'memory_restart_test.cc',
-            'outcome_test.cc', 'pace_test.cc', 'replacing_test.cc', 'member_records_test.cc', 'strictness_test.cc',
+            'older_level_test.cc', 'outcome_test.cc', 'pace_test.cc', 'replacing_test.cc', 'member_records_test.cc', 'strictness_test.cc',
             'two_clusters_test.cc'),
         'deps': [cluster_member_dep, cluster_client_dep, cluster_services_dep, agent_dep, memory_map_dep, heap_memory_map_dep, packet_loop_dep, storage_memory_dep,
             sequencer_client_dep, sequencer_leader_dep],

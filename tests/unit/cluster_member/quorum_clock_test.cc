@@ -98,14 +98,6 @@ TEST_CASE("quorum clock: there is no time without a quorum of recent readings") 
     CHECK_FALSE(at.clocks.difference(1, at.now));
 }
 
-TEST_CASE("quorum clock: a member of an older build agrees with any clock") {
-    ThreeClocks at;
-    at.read(0, kDay);
-    at.clocks.on_untold(1, at.now);
-    CHECK(at.error() == kDay);
-    CHECK_FALSE(at.clocks.difference(1, at.now));
-}
-
 TEST_CASE("quorum clock: a slow round trip does not replace a fast one") {
     ThreeClocks at;
     at.read_all({}, {}, {});

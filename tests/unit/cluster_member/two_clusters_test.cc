@@ -6,10 +6,8 @@ namespace {
 
 /// It has three hosts. Members with different keys do not hear each other, but clients reach them all.
 struct SplitScene : ClusterScene {
-    explicit SplitScene(int founders, Level level = kNewestLevel)
-        : ClusterScene(0, raft::Durability::kQuorum, {}, 3) {
+    explicit SplitScene(int founders) : ClusterScene(0, raft::Durability::kQuorum, {}, 3) {
         turn_time = milliseconds(1);
-        options.first_level = level;
         for (int id = 0; id < founders; ++id) {
             options.members.push_back(address_of(id));
         }
@@ -216,11 +214,9 @@ TEST_CASE("founding: whenever a power cut interrupts it, the command given again
 }
 
 TEST_CASE("two clusters: the old quorum suspends itself after a recovery, until it is resumed for good") {
-    for (const auto& kind :
-        {std::pair(3, kNewestLevel), std::pair(1, kNewestLevel), std::pair(3, Level::kFirst)}) {
-        CAPTURE(kind.first);
-        CAPTURE(kind.second);
-        SplitScene scene(kind.first, kind.second);
+    for (const int founders : {3, 1}) {
+        CAPTURE(founders);
+        SplitScene scene(founders);
         scene.branch_off(BranchCause::kRecovered);
         scene.await([&] { return scene.member(1).state().is_suspended(); });
         const auto refused = scene.open(scene.list({1, 2}));
@@ -241,9 +237,7 @@ TEST_CASE("two clusters: the old quorum suspends itself after a recovery, until 
         scene.run(milliseconds(500));
         scene.restart_others();
         CHECK(scene.others_are_ready());
-        if (kind.second != Level::kFirst) {
-            CHECK_FALSE(scene.open(scene.list({0, 1, 2})));
-        }
+        CHECK_FALSE(scene.open(scene.list({0, 1, 2})));
         CHECK(scene.member(1).health().failures_bearable == 0);
         scene.order(OperatorVerb::kSuspend, raft::kNobody, 1);
         scene.run(milliseconds(100));

@@ -265,8 +265,8 @@ TEST_CASE("config: a properties file gives Aeron's names, comments, long lines a
 
 TEST_CASE("config: files are read as editors save them") {
     const std::string text = "aeron.mtu.length=8k\naeron.dir=/a\n";
-    for (const std::string& saved : {"\xEF\xBB\xBF" + text, as_utf16(text, false, true),
-             as_utf16(text, true, true), as_utf16(text, false, false), as_utf16(text, true, false)}) {
+    for (const std::string& saved :
+        {"\xEF\xBB\xBF" + text, as_utf16(text, false, true), as_utf16(text, true, true)}) {
         Loading properties;
         REQUIRE(properties.loader.apply_properties(saved, "p").has_value());
         REQUIRE(properties.loader.finish().has_value());
@@ -278,10 +278,12 @@ TEST_CASE("config: files are read as editors save them") {
     REQUIRE(toml.loader.finish().has_value());
     CHECK(toml.options.dir == "/a");
     CHECK(contains(error_text(toml.loader.apply_properties(std::string("\xFF\xFE") + "a", "p")),
-        "is not valid UTF-16LE text at byte 0"));
-    const std::string half("\xFF\xFE\x00\xD8", 4);
+        "is not valid UTF-16 text at byte 2"));
     CHECK(contains(
-        error_text(toml.loader.apply_properties(half, "p")), "is not valid UTF-16LE text at byte 0"));
+        error_text(toml.loader.apply_properties(as_utf16(text, false, false), "p")), "has zero bytes"));
+    const std::string half("\xFF\xFE\x00\xD8", 4);
+    CHECK(
+        contains(error_text(toml.loader.apply_properties(half, "p")), "is not valid UTF-16 text at byte 2"));
 }
 
 TEST_CASE("config: a TOML file gives our names, tables, lists and maps") {

@@ -263,7 +263,7 @@ TEST_CASE("after a gap, a required application needs a snapshot, and others get 
     const auto plan = plan_of(made, {.to = kEnd});
     REQUIRE(plan->warnings.size() == 2);
     CHECK(plan->warnings[0].starts_with("'viewer' has no usable snapshot"));
-    CHECK(plan->warnings[1].starts_with("'legacy' has only had replicas of an older build"));
+    CHECK(plan->warnings[1].starts_with("'legacy' has never registered with the members"));
     CHECK(fails_with(plan_of(made, {.to = number(made.order.index() + 1)}), "`fulmar backup list`"));
     CHECK(fails_with(plan_of(made, {.to = number(UINT64_MAX)}), "`fulmar backup list`"));
     CHECK(fails_with(plan_of(made, {.to = number(0)}), "nothing had happened"));

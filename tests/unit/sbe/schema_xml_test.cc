@@ -70,7 +70,7 @@ TEST_CASE("encodings: a schema is read in the one that its bytes or its declarat
     CHECK(read("\xEF\xBB\xBF" + described("utf-8", "Order entry")) == plain);
     CHECK(read(as_utf16(described("UTF-16", "Order entry"), false)) == plain);
     CHECK(read(as_utf16(described("UTF-16", "Order entry"), true)) == plain);
-    CHECK(read(as_utf16(described("UTF-16", "Order entry"), false).substr(2)) == plain);
+    CHECK(has(xml_error(as_utf16(described("UTF-16", "Order entry"), false).substr(2)), "has zero bytes"));
     CHECK(read(described("utf-16", "Order entry")) == plain);
     CHECK(read(described("US-ASCII", "Order entry")) == plain);
 

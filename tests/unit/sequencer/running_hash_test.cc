@@ -273,17 +273,6 @@ TEST_CASE("running hash: it covers the timers, also after a load") {
     CHECK(cancelled.told().hash == without.told().hash);
 }
 
-TEST_CASE("running hash: a log that cannot hold it gets the same hashes as before") {
-    Scene with;
-    Scene without(Flaw::kHasNone);
-    with.replica.states().allow_running_hashes(false);
-    with.open().send_until(8, "set");
-    without.open().send_until(8, "set");
-    CHECK_FALSE(with.told().is_running);
-    CHECK(with.told().index == 8);
-    CHECK(with.told().hash == without.told().hash);
-}
-
 TEST_CASE("running hash: a replica takes full hashes too for as long as another one logs them") {
     Scene plain(Flaw::kHasNone);
     Scene same;

@@ -19,11 +19,10 @@ TEST_CASE("hosted replica: a writer loads nothing before the leader has answered
 
 TEST_CASE("hosted replica: it does not begin at a first index that a restore has moved during its start") {
     using cluster_client::test::ScriptedVisits;
-    const auto before = encode_heartbeat_answer({.application = 1, .first = {6400, 50, 0}});
-    const auto moved = encode_heartbeat_answer({.application = 1, .first = {3200, 25, 0}});
-    const auto unregistered = encode_heartbeat_answer({.standing = Standing::kFirstLevel});
+    const auto before = encode_heartbeat_answer({.application = 1, .first = {6400, 50, 0}, .active = 1});
+    const auto moved = encode_heartbeat_answer({.application = 1, .first = {3200, 25, 0}, .active = 1});
     const std::vector<std::byte> malformed(8);
-    for (const auto& after : {before, moved, unregistered, malformed}) {
+    for (const auto& after : {before, moved, malformed}) {
         const bool is_moved = after != before;
         bool has_located = false;
         ScriptedVisits members([&](const Heard& request) {
@@ -50,6 +49,31 @@ TEST_CASE("hosted replica: it does not begin at a first index that a restore has
         });
         CHECK((hosted.state() == HostedReplica::State::kLoaded) == !is_moved);
         CHECK(shared.end_reason == (is_moved ? EndReason::kMustRestart : EndReason::kNone));
+    }
+}
+
+TEST_CASE("hosted replica: it waits for the upgrade of an older log, and says so") {
+    using cluster_client::test::ScriptedVisits;
+    for (HeartbeatAnswer answer : {HeartbeatAnswer{.standing = Standing::kFirstLevel}, {.application = 1},
+             {.application = 1, .active = 1, .parking = ParkingInstructions{}, .level = 5}}) {
+        ScriptedVisits members([&](const Heard& /*request*/) { return encode_heartbeat_answer(answer); });
+        FollowerServices shared{members.client(), {}, nullptr};
+        shared.visitor.emplace(shared.client, ScriptedVisits::options());
+        ProcessCounters counters{shared.client, "engine"};
+        SnapshotTaker taker{shared, counters};
+        FollowerScene::Echo application;
+        HostedReplica hosted(shared, "engine", 1, application);
+        hosted.prepare(taker);
+        members.run_until([&](Instant now) {
+            hosted.poll_heartbeat(now, {});
+            return hosted.describe_wait().contains("`fulmar cluster upgrade`");
+        });
+        CHECK(hosted.state() == HostedReplica::State::kRegistering);
+        answer = {.application = 1, .active = 1, .parking = ParkingInstructions{}, .level = 6};
+        members.run_until([&](Instant now) {
+            hosted.poll_heartbeat(now, {});
+            return hosted.state() == HostedReplica::State::kQueued;
+        });
     }
 }
 

@@ -107,18 +107,4 @@ TEST_CASE("replica switches: a running replica restarts for a hand-over to its v
     CHECK(scene.shared.end_reason == EndReason::kMustRestart);
 }
 
-TEST_CASE("replica switches: below level 3 a replica cannot await one, and an optional one is told once") {
-    for (const bool awaits : {false, true}) {
-        FollowerOptions options;
-        options.is_optional = true;
-        options.awaits_switch = awaits;
-        ReplicaPartsScene scene(options);
-        scene.registration.active.reset();
-        scene.switches.check_rules(false, {});
-        scene.switches.check_rules(false, {});
-        CHECK(scene.shared.end_reason == (awaits ? EndReason::kRefused : EndReason::kNone));
-        CHECK(scene.reports.size() == (awaits ? 0 : 1));
-    }
-}
-
 }  // namespace fulmar::sequencer::test

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "sequencer/order/batch.h"
+#include "sequencer/order/inbox_schema.h"
 #include "sequencer/order/leader_order.h"
 #include "sequencer/order/order_state.h"
 #include "tests/unit/cluster_client/scripted_cluster.h"
@@ -120,6 +121,12 @@ class ScriptedSequencer {
         if (stage_.cluster.sessions.find(session) == nullptr || is_mute) {
             return;
         }
+        stage_.cluster.send<InboxOffer>(session, [&](auto& offer) {
+            offer.template set<"clusterSessionId">(session)
+                .template set<"openId">(opened->get<"openId">())
+                .template set<"logTermLength">(1 << 20)
+                .template data<"name">("");
+        });
         stage_.cluster.send<OpenAnswer>(session, [&](auto& answer) {
             answer.template set<"clusterSessionId">(session)
                 .template set<"openId">(opened->get<"openId">())

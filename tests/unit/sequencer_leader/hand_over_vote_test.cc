@@ -19,8 +19,7 @@ struct Voting {
                 .application = 1,
                 .version = 1,
                 .role = ReplicaRole::kStandby,
-                .is_live = true,
-                .build = {.votes = true}});
+                .is_live = true});
             facts.running.push_back(&said.back());
             (void)heard.take(said.back(), {});
         }
@@ -71,9 +70,10 @@ TEST_CASE("hand-over vote: two of three need not wait for the third") {
     CHECK(vote.admits(99));
 }
 
-TEST_CASE("hand-over vote: only replicas of this build vote, if they are live or parked at the place") {
+TEST_CASE(
+    "hand-over vote: only replicas of the active version vote, if they are live or parked at the place") {
     Voting at("abcde");
-    at.said[1].build.votes = false;
+    at.said[1].version = 9;
     at.said[2].is_live = false;
     at.said[3].diverged_at = 3;
     at.said[4].build.parked = Place{512, 5, 0};
@@ -87,7 +87,7 @@ TEST_CASE("hand-over vote: only replicas of this build vote, if they are live or
         CHECK(vote.admits(99));
     }
     SUBCASE("without voters any state is admitted") {
-        at.said[0].build.votes = false;
+        at.said[0].version = 9;
         CHECK(at.begin().admits(30));
     }
 }
@@ -95,9 +95,6 @@ TEST_CASE("hand-over vote: only replicas of this build vote, if they are live or
 TEST_CASE("hand-over vote: a writer that catches up is awaited, and causes no refusal") {
     Voting at("abc");
     at.application.versions.push_back({.version = 1});
-    for (ReplicaHeartbeat& each : at.said) {
-        each.build.is_told = true;
-    }
     at.said[2].role = at.said[1].role = ReplicaRole::kWriter;
     at.said[2].build.versions = {2, 2};
     at.facts.waiting.push_back(&at.said[2]);

@@ -126,9 +126,6 @@ TEST_CASE("operator wire: each meaning of an answer's field `refusal` keeps its 
         CHECK(decode_outcome({row.verb}, row.refusal) == row.outcome);
     }
     CHECK(decode_outcome({kHalt}, "later", true).is_transient);
-    const std::string of_older = "'earlier' is no index: `fulmar sequencer status` lists the snapshots";
-    CHECK(decode_outcome({.verb = kDropSnapshot, .drops_earlier = true}, of_older).is_leader_older);
-    CHECK_FALSE(decode_outcome({.verb = kDropSnapshot, .drops_earlier = true}, "no").is_leader_older);
 }
 
 TEST_CASE("operator wire: a writer's progress follows a refusal, which is all that an older tool sees") {

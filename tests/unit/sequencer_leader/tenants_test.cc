@@ -229,18 +229,16 @@ TEST_CASE("sequencer_leader: an inbox has short frames, unless its gateway has n
     CHECK(cluster::session_way(options, "aeron:udp?endpoint=a:1").channel == "aeron:udp?endpoint=a:1");
 }
 
-TEST_CASE("sequencer_leader: a tenant's session needs required links, level 5 and room") {
-    using cluster::Level;
+TEST_CASE("sequencer_leader: a tenant's session needs required links and room") {
     MemberOptions options;
-    const auto refusal = [&options](Level level, std::size_t sessions) {
-        return cluster::check_tenant_session(options, level, "a.tenant.x", sessions);
+    const auto refusal = [&options](std::size_t sessions) {
+        return cluster::check_tenant_session(options, "a.tenant.x", sessions);
     };
     options.link_mode = layout::LinkMode::kSend;
-    CHECK(tenant_reads(refusal(Level::kInbox, 0), "require"));
+    CHECK(tenant_reads(refusal(0), "require"));
     options.link_mode = layout::LinkMode::kRequire;
-    CHECK(tenant_reads(refusal(Level::kRepair, 0), "fulmar cluster upgrade"));
-    CHECK(refusal(Level::kInbox, cluster::kTenantSessionsMax - 1) == "");
-    CHECK(tenant_reads(refusal(Level::kInbox, cluster::kTenantSessionsMax), "128 sessions"));
+    CHECK(refusal(cluster::kTenantSessionsMax - 1) == "");
+    CHECK(tenant_reads(refusal(cluster::kTenantSessionsMax), "128 sessions"));
 }
 
 }  // namespace fulmar::sequencer::test

@@ -76,17 +76,11 @@ TEST_CASE_FIXTURE(Versions, "versions: a replica of an old program is refused af
     CHECK(heard<OpenRefusal>(replica.session) == 0);
 }
 
-TEST_CASE_FIXTURE(Versions, "versions: a replica that has ignored a rule of level 4 writes no more") {
+TEST_CASE_FIXTURE(
+    Versions, "versions: after a repair, a replica writes only once it has declared its version") {
     change(ChangeKind::kTimerSkipped);
-    act_as(replica, 1, 201);
     write(replica, 2, {"old"});
-    say(encode<ActsAsWithRepairs>([&](auto& to) {
-        to.template set<"clusterSessionId">(replica.session)
-            .template set<"source">(replica.source)
-            .template set<"position">(201)
-            .template set<"version">(1)
-            .template set<"knowsRepairs">(1);
-    }));
+    act_as(replica, 1, 201);
     write(replica, 2, {"new"});
     run(milliseconds(5));
     CHECK(texts().back() == "engine: new");

@@ -136,21 +136,17 @@ TEST_CASE_FIXTURE(ThreeWriters, "doubts: replicas that differ from each other ou
     CHECK(hold().empty());
 }
 
-TEST_CASE("doubts: votes and doubts come back as they were sent, and an older member reads the rest") {
-    ReplicaHeartbeat request{.name = "engine", .build = {.is_told = true, .knows_repairs = true}};
+TEST_CASE("doubts: votes and doubts come back as they were sent") {
+    ReplicaHeartbeat request{.name = "engine"};
     SUBCASE("without a fault") {}
     SUBCASE("with one") {
         request.build.fault = {.callback = Callback::kMessage, .failure = Failure::kThrows, .index = 3};
     }
-    const Bytes released = encode_heartbeat(request);
-    CHECK_FALSE(decode_heartbeat(released).value_or(ReplicaHeartbeat{}).build.votes);
-    request.build.votes = true;
     request.build.vote = {1, 2};
     request.build.unagreed = {{3, 4}};
     request.build.doubts = {{5, 6, 7, true}, {8, 9, 10}};
     const Bytes bytes = encode_heartbeat(request);
     CHECK(decode_heartbeat(bytes) == request);
-    CHECK(std::equal(released.begin(), released.end(), bytes.begin()));
     const HeartbeatAnswer answer{.active = 1,
         .parking = ParkingInstructions{},
         .majority = StateVote{1, 2},

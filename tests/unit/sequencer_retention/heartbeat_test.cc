@@ -16,6 +16,7 @@ TEST_CASE("heartbeat: requests and answers come back as they were sent") {
         true, 6, true, 7, "why", true};
     const Bytes bytes = encode_heartbeat(request);
     CHECK(decode_heartbeat(bytes) == request);
+    // A heartbeat without the parts that every replica of 0.5.0 sends is malformed.
     for (std::size_t length = 0; length < bytes.size(); ++length) {
         CHECK_FALSE(decode_heartbeat(std::span(bytes).first(length)));
     }
@@ -26,7 +27,7 @@ TEST_CASE("heartbeat: requests and answers come back as they were sent") {
 }
 
 TEST_CASE("heartbeat: the replica's member follows everything that an older leader reads") {
-    ReplicaHeartbeat told{.name = "engine", .build = {.is_told = true, .knows_repairs = true, .votes = true}};
+    ReplicaHeartbeat told{.name = "engine"};
     const Bytes without = encode_heartbeat(told);
     CHECK(decode_heartbeat(without) == told);
     told.member = 0;
@@ -36,7 +37,7 @@ TEST_CASE("heartbeat: the replica's member follows everything that an older lead
 }
 
 TEST_CASE("heartbeat: the words about quick starts follow everything that an older build reads") {
-    ReplicaHeartbeat told{.name = "engine", .build = {.is_told = true, .knows_repairs = true, .votes = true}};
+    ReplicaHeartbeat told{.name = "engine"};
     SUBCASE("without a member") {}
     SUBCASE("with a member") {
         told.member = 2;
@@ -91,9 +92,7 @@ TEST_CASE("heartbeat: the first replica fixes the first place for all") {
 TEST_CASE("heartbeat: a new application that needs its first index is not registered without it") {
     RetentionScene at;
     const auto told = [](std::string name) {
-        const ReplicaHeartbeat own{.name = std::move(name),
-            .build = {.is_told = true, .knows_repairs = true, .votes = true},
-            .program = {.digest = 7, .needs_first = true, .awaits_by_default = true}};
+        const ReplicaHeartbeat own{.name = std::move(name), .program = {.digest = 7, .needs_first = true}};
         CHECK(decode_heartbeat(encode_heartbeat(own)) == own);
         return own;
     };
@@ -116,7 +115,6 @@ TEST_CASE("heartbeat: a replica that has read beyond a cut is not heard, even wh
     at.restore_at(cut);
     at.grow(1);
     const auto is_heard = [&](cluster::HistoryId history, std::int64_t position) {
-        told.build.is_told = true;
         told.history_high = history.high;
         told.history_low = history.low;
         told.read_until = position;

@@ -265,6 +265,31 @@ TEST_CASE("retention: a replica that catches up holds its log, but not without p
     CHECK(at.released() > slow.needs_from);
 }
 
+TEST_CASE("retention: an application that has never registered keeps its log beyond the retention") {
+    RetentionScene at(seconds(1));
+    at.put(at.log.open("engine", SourceKind::kGroup, 7, "a"));
+    at.put(at.log.batch(2, 1, {{"answer"}}));
+    std::int64_t claimed = 0;
+    SUBCASE("without a snapshot") {
+        at.begin = 0;
+    }
+    SUBCASE("with one in its folder") {
+        claimed = at.end;
+        const auto stamp = at.log.tick();
+        at.put(encoded<Snapshot>(1, [&](sbe::Encoder<Snapshot>& to) {
+            const auto tick = sbe::Decoder<Tick>::decode(stamp);
+            to.set<"index">(tick->get<"index">()).set<"time">(tick->get<"time">());
+            to.set<"source">(2).set<"position">(at.end).data<"replica">("a");
+        }));
+    }
+    at.put(at.log.gone(2));
+    claimed = std::max(claimed, at.released());
+    at.grow(20);
+    at.run(seconds(30));
+    CHECK(at.released() <= claimed);
+    CHECK(std::ranges::count(at.retention.view().holders, HolderKind::kOldReplica, &LogHolder::kind) == 1);
+}
+
 TEST_CASE("retention: a follower and the first level log nothing") {
     RetentionScene at(Duration{});
     SUBCASE("a follower") {
@@ -272,7 +297,6 @@ TEST_CASE("retention: a follower and the first level log nothing") {
     }
     SUBCASE("the first level") {
         at.lower_level();
-        CHECK(at.answer({.name = "engine"}).standing == Standing::kFirstLevel);
     }
     at.grow(100);
     CHECK(at.released() < kMiB);

@@ -73,7 +73,7 @@ struct MadeUpMember : StatusSource {
         if (on_question) {
             on_question(question.topic);
         }
-        const bool relays = question.is_for_leader && protocol >= cluster::ProtocolVersion::kView;
+        const bool relays = question.is_for_leader && protocol != cluster::ProtocolVersion::kNone;
         if (relays && !does_leader_answer) {
             return made_answer<cluster::OperatorAnswer>(
                 [](auto& answer) { answer.template set<"isTransient">(1); });
@@ -82,8 +82,7 @@ struct MadeUpMember : StatusSource {
         switch (question.topic) {
             case StatusTopic::kMember: return status_of(id);
             case StatusTopic::kSources: return sources_of(id);
-            case StatusTopic::kMembers:
-                return protocol >= cluster::ProtocolVersion::kView ? members() : status_of(id);
+            case StatusTopic::kMembers: return members();
             case StatusTopic::kZones: return zones();
             case StatusTopic::kLatency: return latency();
             default: return made_answer<sequencer::StandbysAnswer>();
@@ -223,15 +222,15 @@ TEST_CASE_FIXTURE(MadeUpMember, "service view: only the leader's view has advice
     CHECK(own.latencies.empty());
 }
 
-TEST_CASE_FIXTURE(MadeUpMember, "service view: an older follower tells of a stop without its own advice") {
-    protocol = cluster::ProtocolVersion::kLinks;
+TEST_CASE_FIXTURE(MadeUpMember,
+    "service view: a follower without a link to its leader tells of a stop without its own advice") {
+    protocol = cluster::ProtocolVersion::kNone;
     is_bank_gone = true;
     cause = health::Cause{{Kind::kAway, "bank"}, true};
     ordered_json all = json();
     check_json(all["view"]["of"], "2");
     check_json(all["verdict"]["state"], R"("stopped")");
     CHECK(all["verdict"].dump().find("halt") == std::string::npos);
-    check_json(all["cluster"]["name"], "null");
 }
 
 TEST_CASE_FIXTURE(MadeUpMember, "service view: the answers of two leaders are not mixed") {

@@ -24,10 +24,6 @@ class Deployment {
     Result<DeployReport> run() && {
         FULMAR_TRY_VOID(wishes_.begin(now_));
         survey([](const Target&) { return true; });
-        if (!other_release_.empty() && has_released_scripts(wishes_.folder())) {
-            return fail(ErrorCode::kGeneric,
-                other_release_ + "; until then, this folder's own `deploy` works as before");
-        }
         join_aliases();
         FULMAR_TRY(proposal, check_frame_length(now_, fleet_));
         for (bool goes_on = true; goes_on;) {
@@ -91,9 +87,6 @@ class Deployment {
             target.failure = answer
                                  ? "its survey leaves a service out: install the same release of Fulmar there"
                                  : answer.error().message;
-            other_release_ = !answer && answer.error().code == ErrorCode::kNotSupported
-                                 ? target.machine + ": " + target.failure
-                                 : other_release_;
             return;
         }
         target.survey = *std::move(answer);
@@ -363,7 +356,6 @@ class Deployment {
     std::map<std::pair<std::string, std::string>, int> repeats_;
     Instant waiting_since_ = Instant::never();
     std::string told_;
-    std::string other_release_;
     std::string ending_;  // why it stops early
 };
 

@@ -222,19 +222,6 @@ void Wishes::end_unfounded(Situation& now) {
     now.wanted.is_unfounded = false;
 }
 
-/// The released scripts stay until no machine would need them.
-Result<bool> Wishes::take_over(const Situation& now) {
-    if (!has_released_scripts(folder_)) {
-        return false;
-    }
-    site_->drop_released_scripts();
-    return std::ranges::any_of(now.targets, &Target::answers)
-               ? Result<bool>(true)
-               : fail(ErrorCode::kGeneric,
-                     fmt::format("no machine answers, so the folder keeps its scripts: {}",
-                         now.targets.front().failure));
-}
-
 Status Wishes::learn(Situation& now) {
     bool has_changed = false;
     for (const Target& target : now.targets) {
@@ -255,8 +242,7 @@ Status Wishes::learn(Situation& now) {
         return Done{};
     }
     FULMAR_TRY(has_membership, learn_membership(now));
-    FULMAR_TRY(is_taken_over, take_over(now));
-    return has_changed || has_denials || has_membership || is_taken_over ? read(now) : Done{};
+    return has_changed || has_denials || has_membership ? read(now) : Done{};
 }
 
 Status Wishes::note_restore(Situation& now, const std::optional<Restore>& restore) {

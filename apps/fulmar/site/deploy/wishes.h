@@ -36,7 +36,6 @@ class Wishes {
     [[nodiscard]] Result<bool> learn_denials(Situation& now);
     [[nodiscard]] Result<bool> learn_membership(const Situation& now);
     void learn_founding(Situation& now);
-    [[nodiscard]] Result<bool> take_over(const Situation& now);
 
     Site* site_ = nullptr;
     Folder& folder_;

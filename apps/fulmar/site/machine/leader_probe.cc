@@ -141,7 +141,7 @@ watch::CallResult<watch::ServiceView> view_through(const Service& member) {
         const watch::LocalMember local{own->get<"memberId">(), member.driver_dir};
         return watch::view_service(*line, no_rate, &local);
     }
-    // An older member passes no question on, and a newcomer knows no leader.
+    // A newcomer knows no leader.
     FULMAR_TRY_VOID(log_in_at_leader(*line, member));
     return watch::view_service(*line, no_rate, nullptr);
 }

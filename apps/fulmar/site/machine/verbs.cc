@@ -43,8 +43,7 @@ Result<site::DeployReport> deploy_site(
     }
     lock_folder(where);
     site::Folder folder(where.dir);
-    options.command =
-        site::has_released_scripts(folder) ? "fulmar site deploy " + where.word() : where.word("deploy");
+    options.command = where.word("deploy");
     while (options.part.size() > 1 && options.part.ends_with('/')) {
         options.part.pop_back();
     }

@@ -97,9 +97,7 @@ class Gateway::Core {
     /// A gateway that may take its inbox waits this long for the feed, or for half of connect_timeout.
     static constexpr Duration kFeedTimeout = seconds(5);
 
-    [[nodiscard]] bool can_take_inbox() const {
-        return owner_.may_take_inbox && feed_->reads_feed() && writer_.opening()->log_term_length > 0;
-    }
+    [[nodiscard]] bool can_take_inbox() const { return owner_.may_take_inbox && feed_->reads_feed(); }
     /// Ends the gateway with the error of its start, and returns false.
     [[nodiscard]] bool fail_to_resume();
     void begin_reading(Reads reads);

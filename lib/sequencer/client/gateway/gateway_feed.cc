@@ -12,11 +12,6 @@ namespace {
 /// An application that starts from the oldest index thus cannot make every gateway read the log again.
 constexpr std::int64_t kCauseDistanceMax = std::int64_t{256} << 20;
 
-/// Below the level of inboxes, a gateway selects from the feed what the members would send to it.
-Reads own_selection(Reads wanted, const SourceWriter::Opening& opening) {
-    return opening.log_term_length > 0 || wanted == Reads::kDefault ? Reads::kFeed : wanted;
-}
-
 }  // namespace
 
 GatewayFeed::GatewayFeed(Client& client, cluster_client::Visitor& visitor, const GatewayOptions& options,
@@ -29,7 +24,7 @@ GatewayFeed::GatewayFeed(Client& client, cluster_client::Visitor& visitor, const
       first_position_(start.trace().position),
       guard_(writer.open_id(), opening_.index, opening_.term),
       inbox_({options.name, opening_.id, opening_.epoch, writer.open_id(), opening_.index,
-                 std::move(on_long_answer), own_selection(options.reads, opening_), &writer.why_unsent()},
+                 std::move(on_long_answer), &writer.why_unsent()},
           start.from()) {
     if (!takes_inbox(options.reads, opening_)) {
         read_from(start.trace(), start.index());
@@ -116,7 +111,7 @@ void GatewayFeed::go_back() {
         return;
     }
     const Located& found = locator_->result();
-    const bool is_useful = !error && !found.is_fallback && found.place.index < causes_until_ &&
+    const bool is_useful = !error && found.place.index < causes_until_ &&
                            first_position_ - found.place.position <= kCauseDistanceMax;
     if (is_useful) {
         turned_at_ = std::max(turned_at_, progress());

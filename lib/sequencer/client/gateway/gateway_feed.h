@@ -52,8 +52,7 @@ class GatewayFeed {
 
     [[nodiscard]] const Inbox& inbox() const { return inbox_; }
     [[nodiscard]] static bool takes_inbox(Reads wanted, const SourceWriter::Opening& opening) {
-        return opening.log_term_length > 0 &&
-               (opening.is_tenant || (wanted != Reads::kDefault && wanted != Reads::kFeed));
+        return opening.is_tenant || (wanted != Reads::kDefault && wanted != Reads::kFeed);
     }
     [[nodiscard]] bool reads_feed() const { return !selected_; }
     [[nodiscard]] bool is_live() const { return selected_ ? selected_->is_live() : reader_->is_live(); }

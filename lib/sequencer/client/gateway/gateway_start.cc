@@ -62,9 +62,7 @@ bool GatewayStart::poll(Instant now) {
 }
 
 void GatewayStart::on_bookmark_checked(const cluster_client::VisitResult& result) {
-    if (Question::is_unsupported(result)) {
-        check_bookmark_alone();
-    } else if (!result.is_ok()) {
+    if (!result.is_ok()) {
         error_ = question_.ending_of(result);
     } else if (const auto answer = sbe::Decoder<BookmarkChecked>::decode(result.bytes)) {
         survived_ = Gateway::Survived{.index = answer->get<"index">(),
@@ -73,21 +71,6 @@ void GatewayStart::on_bookmark_checked(const cluster_client::VisitResult& result
     } else {
         error_.emplace(EndReason::kOther,
             "member " + std::to_string(result.member) + " has sent a malformed answer about the bookmark");
-    }
-}
-
-void GatewayStart::check_bookmark_alone() {
-    const bool has_history = bookmark_.history_high != 0 || bookmark_.history_low != 0;
-    if (has_history || bookmark_.index >= opening_.index || bookmark_.epoch >= opening_.epoch) {
-        error_.emplace(EndReason::kOtherHistory,
-            "the bookmark does not belong to this cluster's order: check the members' addresses, or open the "
-            "gateway without it");
-    } else if (bookmark_.epoch + 1 == opening_.epoch || opening_.previous_index <= bookmark_.index) {
-        survived_ = Gateway::Survived{.index = bookmark_.index, .sequence = opening_.previous};
-    } else {
-        error_.emplace(EndReason::kRefused,
-            "the gateway was opened again since its bookmark, and members of an older version know only its "
-            "last run: upgrade them, or open it without the bookmark");
     }
 }
 

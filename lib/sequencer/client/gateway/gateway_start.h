@@ -40,9 +40,6 @@ class GatewayStart {
 
   private:
     void on_bookmark_checked(const cluster_client::VisitResult& result);
-    /// Checks the bookmark against the opening alone, for members of an older version. That works only for
-    /// the previous epoch.
-    void check_bookmark_alone();
     void locate();
 
     cluster_client::Visitor& visitor_;

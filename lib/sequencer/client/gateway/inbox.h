@@ -33,7 +33,6 @@ class Inbox {
         std::uint64_t open_id = 0;
         std::uint64_t opened_at = 0;  ///< index of the opening
         OnLongAnswer on_long_answer{};
-        Reads reads = Reads::kFeed;               ///< It stays kFeed if the members have made the selection.
         const std::string* why_unsent = nullptr;  ///< SourceWriter::why_unsent()
     };
 
@@ -75,10 +74,8 @@ class Inbox {
     [[nodiscard]] bool delivers(const Sequenced& message, bool is_own) const {
         return (is_own || selects(message)) && message.index >= from_;
     }
-    /// Agrees with InboxSelection. Each message of an application has a cause, and none of a gateway has one.
     [[nodiscard]] bool selects(const Sequenced& message) const {
-        return (message.to == owner_.id || (message.to == kEverybody && owner_.reads != Reads::kInbox)) &&
-               (message.cause != 0 || owner_.reads == Reads::kFeed);
+        return message.to == owner_.id || message.to == kEverybody;
     }
     template <class M>
     int take_as(std::span<const std::byte> message, const Gateway::Handler& handler);

@@ -11,9 +11,8 @@
 
 namespace fulmar::sequencer {
 
-LastingGateway::LastingGateway(RequesterOptions options, std::uint64_t seed, const Resumption& resumption)
+LastingGateway::LastingGateway(RequesterOptions options, const Resumption& resumption)
     : options_(std::move(options)),
-      random_(seed),
       name_(options_.name + (options_.shares_name ? "-0" : "")),
       resumption_(resumption) {
     if (options_.reads == Reads::kDefault && !options_.on_message) {
@@ -310,7 +309,7 @@ void LastingGateway::on_gateway_end(Instant now) {
     }
     gateway_.reset();
     const bool has_lost_name = ending.reason == EndReason::kNameTaken || ending.reason == EndReason::kFenced;
-    if (has_lost_name && options_.shares_name && ++names_tried_ < 2 * kSharedNamesMax) {
+    if (has_lost_name && options_.shares_name && ++names_tried_ < kNameLossesMax) {
         return change_name(ending);
     }
     if (ending.reason == EndReason::kLogPurged && !options_.on_message) {
@@ -320,7 +319,7 @@ void LastingGateway::on_gateway_end(Instant now) {
     const bool can_pass = ending.reason == EndReason::kDriverGone || ending.reason == EndReason::kTimedOut ||
                           (ending.reason == EndReason::kDeclaredGone && was_answered) ||
                           (ending.reason == EndReason::kLogPurged && is_replay_lost_);
-    if (!can_pass || (epoch_ && !epoch_->may_reopen)) {
+    if (!can_pass) {
         if (ending.reason != EndReason::kOtherHistory) {
             return end(ending);
         }
@@ -338,10 +337,7 @@ void LastingGateway::change_name(const Ending& why) {
     epoch_.reset();
     bookmark_.reset();
     unanswered_id_ = 0;
-    // The range grows with the number of rivals, so few names are ever used.
-    const std::uint64_t range =
-        std::min(kSharedNamesMax, std::uint64_t{2} << std::min<std::uint64_t>(names_tried_, 8));
-    name_ = options_.name + "-" + std::to_string(random_.below(range));
+    name_ = options_.name + "-0";  // The leader replaces the number with a free one.
     requests_.forget_sent(why.message);
 }
 

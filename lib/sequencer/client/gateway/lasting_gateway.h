@@ -9,7 +9,6 @@
 #include <optional>
 #include <string>
 
-#include "base/prng.h"
 #include "fulmar/requester.h"
 #include "sequencer/client/gateway/gateway_core.h"
 #include "sequencer/client/gateway/open_requests.h"
@@ -34,8 +33,7 @@ class LastingGateway {
         std::optional<Gateway::Survived> survived{};
     };
 
-    /// `seed` randomizes the choice of a name under `shares_name`.
-    LastingGateway(RequesterOptions options, std::uint64_t seed, const Resumption& resumption = {});
+    explicit LastingGateway(RequesterOptions options, const Resumption& resumption = {});
     /// Offers the unsent requests to the driver, as far as it has room.
     ~LastingGateway();
     LastingGateway(const LastingGateway&) = delete;
@@ -81,9 +79,8 @@ class LastingGateway {
     [[nodiscard]] EndReason end_reason() const { return end_reason_; }
 
   private:
-    /// Below level 5 the leader picks no name, and only so many processes can share one. The search for a
-    /// free name ends after twice as many attempts.
-    static constexpr std::uint64_t kSharedNamesMax = 256;
+    /// A gateway that shares its name gives up after it has lost so many names in a row.
+    static constexpr std::uint64_t kNameLossesMax = 512;
 
     static constexpr Duration kRetryPause = milliseconds(100);
 
@@ -121,7 +118,6 @@ class LastingGateway {
     void end(const Ending& ending);
 
     RequesterOptions options_;
-    base::Prng random_;
     std::string name_;
     std::uint64_t names_tried_ = 0;
     Client* client_ = nullptr;

@@ -1,6 +1,5 @@
 /// Shortens a hand-over. The new version's replica keeps asking the leader whether the old version has begun
-/// to upload its snapshot, so that it can fetch the snapshot during the upload. It stops asking if the leader
-/// does not support the request.
+/// to upload its snapshot, so that it can fetch the snapshot during the upload.
 /// threads: single-threaded.
 #pragma once
 
@@ -21,7 +20,7 @@ class ArrivalQuestion {
     /// Returns the arriving snapshot each time that the leader reports one.
     [[nodiscard]] std::optional<KeptSnapshot> poll(
         Instant now, ApplicationId application, const RuleChange& hand_over) {
-        if (!question_.is_open() && now >= ask_at_ && hand_over.logged_at != unsupported_in_) {
+        if (!question_.is_open() && now >= ask_at_) {
             const KeptSnapshot key{.application = application,
                 .version = hand_over.outgoing(),
                 .place = {.index = hand_over.index}};
@@ -33,7 +32,6 @@ class ArrivalQuestion {
             return std::nullopt;
         }
         ask_at_ = now + kInterval;
-        unsupported_in_ = Question::is_unsupported(*result) ? hand_over.logged_at : unsupported_in_;
         const auto answer = sbe::Decoder<SnapshotArriving>::decode(result->bytes);
         if (!result->is_ok() || !answer || answer->get<"application">() != application) {
             return std::nullopt;
@@ -46,7 +44,6 @@ class ArrivalQuestion {
 
     Question question_;
     Instant ask_at_{};
-    std::int64_t unsupported_in_ = -1;  // the log position of a hand-over whose leader lacks ArrivalQuery
 };
 
 }  // namespace fulmar::sequencer

@@ -8,7 +8,6 @@
 #include "base/plant.h"
 #include "client/inherited.h"
 #include "client/shortage_state.h"
-#include "cluster/end_schema.h"
 #include "sequencer/client/ends.h"
 #include "sequencer/client/replica/follower_core.h"
 #include "sequencer/order/keeping_schema.h"
@@ -377,9 +376,6 @@ void Follower::Core::ask_for_end() {
 
 void Follower::Core::check_end(Instant now, bool is_idle) {
     if (end_check_->poll(now, *feed_) && shared_.max_length != 0) {
-        if (!end_check_->is_confirmed() && !std::exchange(has_told_unconfirmed_, true)) {
-            shared_.report({ErrorCode::kGeneric, std::string(cluster::kEndUnconfirmed)});
-        }
         end_check_.reset();
         is_current_ = true;
         return has_connected_ ? wait_.reset() : void();

@@ -131,7 +131,6 @@ class Follower::Core {
     std::uint64_t members_changes_ = 0;  ///< KnownMembers::changes when the EventMemory was last updated
     /// The follower has reached the order's end since its start and since its last long wait.
     bool is_current_ = false;
-    bool has_told_unconfirmed_ = false;
 
     std::list<Hosted>::iterator loading_;  ///< the first application that has no state yet
     sequencer::Trace first_trace_;         ///< the earliest trace at which an application has started

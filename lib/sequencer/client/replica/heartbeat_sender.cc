@@ -16,17 +16,16 @@ std::optional<Result<HeartbeatAnswer, Ending>> HeartbeatSender::poll(Instant now
         return std::nullopt;
     }
     trouble_ = result->text;
-    if (waits_for_older_ && result->fault == VisitFault::kUnsupported) {
-        return std::nullopt;
-    }
-    if (Question::is_unsupported(*result)) {
-        return HeartbeatAnswer{.standing = Standing::kFirstLevel};
-    }
     if (result->fault == VisitFault::kAgain || result->fault == VisitFault::kNotLeader ||
         result->fault == VisitFault::kUnreachable) {
         return std::nullopt;
     }
     if (auto answer = result->is_ok() ? decode_heartbeat_answer(result->bytes) : std::nullopt) {
+        if (!is_canary_ && answer->needs_upgrade()) {
+            trouble_ =
+                "a leader of 0.5.0 serves a log below level 6: upgrade that member, or run `fulmar cluster upgrade` with its --dir";
+            return std::nullopt;
+        }
         return *std::move(answer);
     }
     send_at_ = now + kAfterRefusal;

@@ -1,6 +1,5 @@
 /// Sends one application's heartbeats to the leader for as long as the replica runs (order/heartbeat.h). It
-/// keeps sending while no leader answers. It also keeps sending if the members are too old to support
-/// heartbeats, because they may be upgraded meanwhile.
+/// keeps sending while no leader answers. It also keeps sending while the cluster needs an upgrade.
 /// threads: the visitor's thread.
 #pragma once
 
@@ -18,11 +17,9 @@ namespace fulmar::sequencer {
 
 class HeartbeatSender {
   public:
-    /// The visitor must outlive the sender. An overloaded leader can look like one of an older version. With
-    /// `waits_for_older`, such a leader is retried instead of being reported as Standing::kFirstLevel, which
-    /// would end some replicas.
-    explicit HeartbeatSender(cluster_client::Visitor& visitor, bool waits_for_older = false)
-        : visitor_(visitor), question_(visitor), waits_for_older_(waits_for_older) {}
+    /// The visitor must outlive the sender.
+    explicit HeartbeatSender(cluster_client::Visitor& visitor, bool is_canary = false)
+        : visitor_(visitor), question_(visitor), is_canary_(is_canary) {}
 
     [[nodiscard]] bool is_due(Instant now) const { return now >= send_at_ && !question_.is_open(); }
     /// `request` is an encoded AttendRequest or CanaryRequest.
@@ -31,7 +28,7 @@ class HeartbeatSender {
     void hurry() { send_at_ = {}; }
     /// Cancels the open request.
     void pause() { question_.cancel(); }
-    /// Returns each answer or refusal once. Members of an older version count as Standing::kFirstLevel.
+    /// Returns each answer or refusal once.
     [[nodiscard]] std::optional<Result<HeartbeatAnswer, Ending>> poll(Instant now);
     /// Explains why there is no answer yet. It is empty if the reason is unknown.
     [[nodiscard]] std::string why_waiting() const;
@@ -43,7 +40,7 @@ class HeartbeatSender {
 
     cluster_client::Visitor& visitor_;
     Question question_;
-    const bool waits_for_older_;
+    const bool is_canary_;
     Instant send_at_{};
     std::string trouble_;
 };

@@ -30,8 +30,7 @@ void HostedReplica::prepare(SnapshotTaker& taker) {
     taker.add({replica_, registration_, snapshots_, switches_});
     const std::string& group = replica_.group();
     if (sends_heartbeats(shared_.options, group)) {
-        heartbeats_.emplace(*shared_.visitor, shared_.options.awaits_switch);
-        replica_.states().allow_running_hashes(false);
+        heartbeats_.emplace(*shared_.visitor, shared_.options.canary);
     } else {
         queue();
     }
@@ -96,8 +95,7 @@ bool HostedReplica::confirm_first_index() {
     }
     if (!is_first_confirmed_.has_value()) {
         is_first_confirmed_ = false;
-        // These members have registered the application, so a silent leader is busy and not too old.
-        heartbeats_.emplace(*shared_.visitor, /*waits_for_older=*/true);
+        restart_heartbeats();
     }
     return *is_first_confirmed_;
 }
@@ -197,9 +195,6 @@ void HostedReplica::start_writing() {
     writer_ =
         std::make_unique<ReplicaWriter>(shared_.client, shared_.options, replica_, shared_.host.order());
     writer_->set_max_length(shared_.max_length);
-    if (registration_.active) {
-        writer_->on_rules();
-    }
     snapshots_.set_writer(writer_.get());
     writer_->follow_members(shared_.visitor->known());
 }
@@ -362,14 +357,12 @@ ReplicaHeartbeat HostedReplica::heartbeat(const Progress& progress) const {
         .needs_from = start_ ? start_->position() : progress.position,
         .is_live = progress.is_live,
         .diverged_at = replica_.divergence() ? replica_.divergence()->index : 0,
-        .build = {.is_told = true,
-            .versions = replica_.rules().versions(),
+        .build = {.versions = replica_.rules().versions(),
             .awaits_switch = awaits_switch(options) && !has_feed(),
             .lacks_snapshot = state_ == State::kAwaiting,
             .is_optional = options.is_optional,
             .threw_at = replica_.guard().thrown().index,
             .outputs_before = replica_.guard().thrown().outputs_before,
-            .knows_repairs = true,
             .is_overruled = replica_.agreement().is_overruled(),
             .begun_at = begun_.snapshot.index,
             .doubted_from = replica_.agreement().equal_at() + 1,
@@ -379,8 +372,7 @@ ReplicaHeartbeat HostedReplica::heartbeat(const Progress& progress) const {
         .read_until = progress.read.position,
         .member = shared_.member.id(),
         .program = {.digest = base::digest(std::as_bytes(std::span(program))),
-            .needs_first = options.start == FirstIndex::kFirst,
-            .awaits_by_default = !options.awaits_switch}};
+            .needs_first = options.start == FirstIndex::kFirst}};
     snapshots_.describe(told);
     switches_.describe(told.build);
     parking_.describe(told.build);
@@ -413,14 +405,6 @@ void HostedReplica::on_answer(HeartbeatAnswer answer) {
         queue();
     }
     const std::string& group = replica_.group();
-    has_repair_level_ = answer.level >= static_cast<std::uint32_t>(cluster::Level::kRepair);
-    replica_.states().allow_running_hashes(has_repair_level_);
-    if (shared_.options.is_eager && !has_repair_level_ && !was_answered &&
-        answer.standing != Standing::kRetired) {
-        shared_.report({ErrorCode::kGeneric,
-            "'" + group + "' is not eager yet, because the cluster is below level 4: raise it with " +
-                advise({"cluster upgrade"})});
-    }
     if (answer.standing == Standing::kFirstLevel) {
         return switches_.check_rules(has_feed(), begun_.unseen);
     }
@@ -451,9 +435,6 @@ void HostedReplica::on_answer(HeartbeatAnswer answer) {
                 "this diverged replica of '" + group +
                     "' has begun with a snapshot that is now withdrawn; start it again"});
         }
-    }
-    if (answer.active && !known.active && state_ == State::kWriting) {
-        writer_->on_rules();
     }
     review_obstacle(answer);
     known = {answer.application, answer.first, std::move(answer.snapshots), answer.withdrawn_at,
@@ -496,19 +477,11 @@ void HostedReplica::on_refusal(const Ending& refusal) {
         return shared_.end({refusal.reason == EndReason::kNameTaken ? EndReason::kRefused : refusal.reason,
             "the canary of '" + replica_.group() + "' is refused: " + refusal.message});
     }
-    // Standbys and observers of earlier builds ran without a login, and may continue to where replays are
-    // open.
-    const bool may_go_on =
-        was_answered || (refusal.reason == EndReason::kAuthenticationRejected && !shared_.writes &&
-                            !shared_.options.sequencer.credentials.initial);
     const std::string text = "'" + replica_.group() +
-                             (shared_.writes && !may_go_on ? "' cannot write: " : "' cannot register: ") +
+                             (shared_.writes && !was_answered ? "' cannot write: " : "' cannot register: ") +
                              refusal.message;
-    if (!may_go_on) {
-        return shared_.end({refusal.reason, text});
-    }
     if (!was_answered) {
-        queue();
+        return shared_.end({refusal.reason, text});
     }
     if (!std::exchange(has_reported_refusal_, true)) {
         shared_.report(

@@ -90,12 +90,11 @@ class HostedReplica {
     /// Whether the replica may apply uncommitted entries. It may not while a snapshot or a fault needs a
     /// committed index.
     [[nodiscard]] bool may_read_ahead() const {
-        return state_ == State::kWriting && has_repair_level_ && replica_.may_write() &&
-               !replica_.rules().hand_over() && !snapshots_.needs_commit();
+        return state_ == State::kWriting && replica_.may_write() && !replica_.rules().hand_over() &&
+               !snapshots_.needs_commit();
     }
-    /// The writer for eager outputs. It is null unless the replica writes, and the cluster's level supports
-    /// eager replicas.
-    [[nodiscard]] ReplicaWriter* eager_writer() { return has_repair_level_ ? writer_.get() : nullptr; }
+    /// The writer for eager outputs. It is null unless the replica writes.
+    [[nodiscard]] ReplicaWriter* eager_writer() { return writer_.get(); }
 
     [[nodiscard]] State state() const { return state_; }
     [[nodiscard]] const Replica& replica() const { return replica_; }
@@ -187,7 +186,6 @@ class HostedReplica {
     bool is_stopped_ = false;            ///< ParkingInstructions::is_stopped of the leader's last answer
     std::uint64_t live_heartbeats_ = 0;  ///< consecutive heartbeats that reported the replica as live
     bool has_reported_refusal_ = false;
-    bool has_repair_level_ = false;
     std::optional<Instant> final_report_until_;
 
     ReplicaSnapshots snapshots_{shared_, replica_, registration_, [this] { hurry(); }};

@@ -15,13 +15,13 @@
 namespace fulmar::sequencer {
 
 struct Registration {
-    /// The application's id. It is 0 at level 1, and for an observer that does not register. All other fields
+    /// The application's id. It is 0 for an observer that does not register. All other fields
     /// then have their defaults.
     ApplicationId application = 0;
     Place first{};                          ///< The application receives only the events after this place.
     std::vector<KeptSnapshot> kept{};       ///< the snapshots that the members keep
     std::uint64_t withdrawn_at = 0;         ///< the order's index when a snapshot was last withdrawn
-    std::optional<std::uint32_t> active{};  ///< the active version; empty below Level::kFast
+    std::optional<std::uint32_t> active{};  ///< the active version; empty before the first answer
     Rules rules{};
     std::int64_t log_begin = 0;
     std::vector<Doubt> doubts{};

@@ -233,9 +233,7 @@ void ReplicaStart::on_history() {
         error_ = *refusal;
         return;
     }
-    if (!history_->passed().is_unchecked) {
-        begun_.trace.history = history_->passed().history;
-    }
+    begun_.trace.history = history_->passed().history;
     if (candidate_.file.empty()) {
         download_.emplace(parts_.bulk_visitor, *parts_.store, candidate_.snapshot, parts_.replica.group());
         if (begun_.unlisted) {
@@ -354,8 +352,7 @@ void ReplicaStart::begin_empty() {
     } else if (begins_now && !is_observer) {
         error_.emplace(EndReason::kRefused,
             "'" + parts_.replica.group() +
-                "' cannot begin now, because the log cannot record that for its other replicas; run `fulmar "
-                "cluster upgrade` first, or leave out --start now");
+                "' cannot begin now, because the log does not record that for its other replicas; leave out --start now");
         return;
     } else if (begins_now) {
         end_.emplace(parts_.visitor);
@@ -389,13 +386,6 @@ void ReplicaStart::on_located() {
     }
     const bool begins_now = parts_.options.start == FirstIndex::kNow;
     const Place first = begins_now ? located.end : located.place;
-    if (begins_now && located.is_fallback) {
-        error_.emplace(
-            EndReason::kRefused, "'" + parts_.replica.group() +
-                                     "' cannot begin now, because the members are too old to find "
-                                     "the end of the order; update them, or begin at the oldest index");
-        return;
-    }
     if (end_ && !end_->is_answered()) {
         report("'" + parts_.replica.group() + "' begins after index " + std::to_string(first.index) +
                ", which may be long ago, since " + end_->why_waiting());
@@ -409,7 +399,6 @@ void ReplicaStart::on_located() {
 
 void ReplicaStart::finish_empty(const Place& first, Located located) {
     parts_.replica.rules().begin_under(rules_, version_at(first.position), first.position);
-    // A replica at level 1 may be asked for a snapshot after an upgrade.
     if (sends_heartbeats(parts_.options, parts_.replica.group()) && !parts_.options.from_start) {
         parts_.replica.states().note_empty_state();
     }

@@ -7,20 +7,9 @@ namespace fulmar::sequencer {
 void ReplicaSwitches::check_rules(bool has_feed, const UnseenLog& unseen) {
     review_unlisted();
     const Rules& rules = registration_.rules;
-    if (!registration_.active && shared_.options.awaits_switch) {
-        shared_.end({EndReason::kRefused,
-            "'" + replica_.group() +
-                "' cannot await a switch, because the cluster is below level 3: raise it with " +
-                advise({"cluster upgrade"}) + ", or use --no-await-switch"});
-    } else if (!registration_.active && shared_.options.is_optional &&
-               !std::exchange(has_told_level_, true)) {
-        shared_.report({ErrorCode::kGeneric,
-            "'" + replica_.group() +
-                "' is not optional yet, because the cluster is below level 3: raise it with " +
-                advise({"cluster upgrade"})});
-    } else if (has_feed && !shared_.options.canary && !replica_.rules().hand_over() &&
-               rules.hands_over_to(replica_.rules().versions()) &&
-               replica_.rules().rules_read() <= rules.hand_over()->logged_at + 1) {
+    if (has_feed && !shared_.options.canary && !replica_.rules().hand_over() &&
+        rules.hands_over_to(replica_.rules().versions()) &&
+        replica_.rules().rules_read() <= rules.hand_over()->logged_at + 1) {
         // One that has read a later change has a stale answer, and may just have taken over.
         shared_.end({EndReason::kMustRestart,
             "'" + replica_.group() +
@@ -50,7 +39,6 @@ void ReplicaSwitches::review_unlisted() {
 void ReplicaSwitches::describe(BuildReport& to) const {
     to.failed_hand_over = failed_in_;
     to.failure = failure_;
-    to.votes = true;
     to.tied_at = replica_.agreement().equal_at() < tied_at_ ? tied_at_ : 0;
     to.vote = voted_ ? std::optional(StateVote{taken_for_, voted_->hash}) : std::nullopt;
 }

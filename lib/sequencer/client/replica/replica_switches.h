@@ -88,7 +88,6 @@ class ReplicaSwitches {
     std::optional<KeptSnapshot> unlisted_;
     std::int64_t failed_in_ = 0;  ///< logged_at of the last hand-over in which the replica has failed
     std::string failure_;
-    bool has_told_level_ = false;
 };
 
 }  // namespace fulmar::sequencer

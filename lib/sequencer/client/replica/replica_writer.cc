@@ -83,7 +83,7 @@ bool ReplicaWriter::declare(Instant now) {
             .template set<"version">(replica_.version())
             .template set<"knowsRepairs">(1);
     };
-    if (declares_ && !writer_.send_control<ActsAsWithRepairs>(fill)) {
+    if (!writer_.send_control<ActsAsWithRepairs>(fill)) {
         return false;
     }
     declared_term_ = writer_.leader_term();

@@ -61,10 +61,9 @@ class ReplicaWriter {
         writer_.follow_members(known);
     }
 
-    /// Makes the writer declare the replica's version to the leader (ActsAs). Call this when the cluster
-    /// supports rules, and after each change of them.
+    /// Makes the writer declare the replica's version to the leader (ActsAs). Call this after each change of
+    /// the rules.
     void on_rules() {
-        declares_ = true;
         report_version_at_ = {};
         declared_term_ = -1;
     }
@@ -105,7 +104,6 @@ class ReplicaWriter {
     const std::string name_;
     SourceWriter writer_;
     bool has_been_live_ = false;
-    bool declares_ = false;
     std::uint32_t numbering_ = 0;      ///< GroupAgreement::numbering() when the writer was last rewound
     std::int64_t declared_term_ = -1;  ///< the term of the leader that has got ActsAs on this session
     Instant declare_at_{};

@@ -109,9 +109,8 @@ void SnapshotDownload::on_failure(const cluster_client::VisitResult& failure, In
     }
     chunks_.reset();
     trouble_ = failure.text;
-    const bool is_transient = failure.fault == VisitFault::kAgain ||
-                              failure.fault == VisitFault::kUnreachable ||
-                              failure.fault == VisitFault::kUnsupported;
+    const bool is_transient =
+        failure.fault == VisitFault::kAgain || failure.fault == VisitFault::kUnreachable;
     if (failure.fault == VisitFault::kNotLoggedIn) {
         error_.emplace(EndReason::kAuthenticationRejected, failure.text);
         outcome_ = Outcome::kFailed;

@@ -58,7 +58,7 @@ int SnapshotTaker::poll_uploads(const Subject& subject, Instant now) {
     if (result && *result) {
         counters_.set_failed_snapshots(failures_ = 0);
     } else if (result) {
-        on_failed({&subject, 1}, shared_.host.position(), result->error());
+        on_failed(subject, shared_.host.position(), result->error());
     }
     return work;
 }
@@ -70,7 +70,7 @@ void SnapshotTaker::begin_hand_over(const Subject& subject, const Trace& trace) 
     if (const Status woken = shared_.host.wake(); !woken) {
         return shared_.end({EndReason::kOtherHistory, woken.error()});
     }
-    begin({{&subject, 1}, Purpose::kHandOver, snapshot_of(subject, trace)});
+    begin({&subject, Purpose::kHandOver, snapshot_of(subject, trace)});
 }
 
 void SnapshotTaker::begin_due(const Trace& trace) {
@@ -81,20 +81,14 @@ void SnapshotTaker::begin_due(const Trace& trace) {
         }
         if (due == ReplicaSnapshots::Due::kForRehearsal) {
             subject.snapshots.on_begun(false);
-            return begin({{&subject, 1}, Purpose::kRehearsal, snapshot_of(subject, trace)});
+            return begin({&subject, Purpose::kRehearsal, snapshot_of(subject, trace)});
         }
-        if (subject.registration.application != 0 || trace.history.is_set()) {
-            const bool is_asked = due == ReplicaSnapshots::Due::kAsked;
-            subject.snapshots.on_begun(is_asked);
-            const Purpose purpose = is_asked                                       ? Purpose::kAsk
-                                    : due == ReplicaSnapshots::Due::kForQuickStart ? Purpose::kQuickStart
-                                                                                   : Purpose::kFolder;
-            return begin({{&subject, 1}, purpose, snapshot_of(subject, trace)});
-        }
-        if (shared_.host.may_snapshot()) {
-            std::ranges::for_each(subjects_, [](const Subject& each) { each.snapshots.on_begun(false); });
-            return begin({subjects_, Purpose::kFolder, HostSnapshot(shared_.host)});
-        }
+        const bool is_asked = due == ReplicaSnapshots::Due::kAsked;
+        subject.snapshots.on_begun(is_asked);
+        const Purpose purpose = is_asked                                       ? Purpose::kAsk
+                                : due == ReplicaSnapshots::Due::kForQuickStart ? Purpose::kQuickStart
+                                                                               : Purpose::kFolder;
+        return begin({&subject, purpose, snapshot_of(subject, trace)});
     }
 }
 
@@ -123,7 +117,7 @@ void SnapshotTaker::begin(Taking taking) {
 }
 
 bool SnapshotTaker::only_votes(const Taking& taking) const {
-    const Subject& subject = taking.of.front();
+    const Subject& subject = *taking.of;
     return taking.purpose == Purpose::kHandOver &&
            (!shared_.uses_members(subject.registration) || subject.switches.is_late());
 }
@@ -135,7 +129,7 @@ void SnapshotTaker::step() {
     if (is_done && !*is_done) {
         const std::optional<std::uint64_t> state_hash = taking.snapshot.state_hash();
         if (taking.purpose == Purpose::kHandOver && state_hash && !std::exchange(taking.has_voted, true)) {
-            taking.of.front().switches.vote(*state_hash);
+            taking.of->switches.vote(*state_hash);
         }
         if (taking.has_voted && only_votes(taking)) {
             taking_.reset();
@@ -148,14 +142,12 @@ void SnapshotTaker::step() {
 }
 
 void SnapshotTaker::end_pause(const Taking& taking) {
-    for (const Subject& subject : taking.of) {
-        subject.snapshots.on_paused(shared_.client.now() - taking.begun_at);
-    }
+    taking.of->snapshots.on_paused(shared_.client.now() - taking.begun_at);
 }
 
 void SnapshotTaker::on_taken(const Taking& taken) {
     const KeptSnapshot& described = taken.snapshot.described();
-    const Subject& subject = taken.of.front();
+    const Subject& subject = *taken.of;
     const bool is_hand_over = taken.purpose == Purpose::kHandOver;
     if (is_hand_over) {
         subject.switches.upload(taken.file, described, subject.snapshots.stands_by_writer());
@@ -179,7 +171,7 @@ void SnapshotTaker::on_taken(const Taking& taken) {
 
 void SnapshotTaker::poll_checks() {
     for (Checking& each : checking_) {
-        const Subject& subject = each.of.front();
+        const Subject& subject = *each.of;
         if (each.purpose == Purpose::kHandOver && !subject.switches.is_uploading()) {
             each.check.reset();  // The hand-over has ended, or has another replica's snapshot.
         } else if (const std::optional<Status> result = each.check->result()) {
@@ -193,19 +185,19 @@ void SnapshotTaker::poll_checks() {
 }
 
 void SnapshotTaker::on_passed(const Checking& checked) {
-    const Subject& subject = checked.of.front();
+    const Subject& subject = *checked.of;
     if (checked.purpose == Purpose::kRehearsal) {
         subject.replica.agreement().comparison()->on_snapshot(checked.place.index, "");
     } else if (checked.purpose == Purpose::kHandOver) {
         subject.switches.hold_upload(false);
     } else if (shared_.has_folder() ||
                (checked.purpose == Purpose::kQuickStart && !subject.snapshots.is_suspect())) {
-        store(checked.of, checked.file, checked.place);
+        store(subject, checked.file, checked.place);
     }
 }
 
 void SnapshotTaker::on_rejected(const Checking& checked, const Error& why) {
-    const Subject& subject = checked.of.front();
+    const Subject& subject = *checked.of;
     switch (checked.purpose) {
         case Purpose::kRehearsal:
             return subject.replica.agreement().comparison()->on_snapshot(checked.place.index, why.message);
@@ -223,13 +215,13 @@ void SnapshotTaker::on_rejected(const Checking& checked, const Error& why) {
         case Purpose::kQuickStart:
         case Purpose::kFolder: subject.snapshots.suspect(why); break;
     }
-    on_failed(checked.of, checked.place.position, why);
+    on_failed(subject, checked.place.position, why);
 }
 
 void SnapshotTaker::drop_checks() {
     for (const Checking& each : checking_) {
         if (each.purpose == Purpose::kAsk) {
-            each.of.front().snapshots.drop_upload();
+            each.of->snapshots.drop_upload();
         }
     }
     std::erase_if(checking_, [](const Checking& each) { return each.purpose != Purpose::kHandOver; });
@@ -237,45 +229,43 @@ void SnapshotTaker::drop_checks() {
 
 bool SnapshotTaker::sends_asked(const Subject& subject) const {
     return subject.snapshots.is_uploading() && std::ranges::none_of(checking_, [&](const Checking& each) {
-        return each.purpose == Purpose::kAsk && each.of.data() == &subject;
+        return each.purpose == Purpose::kAsk && each.of == &subject;
     });
 }
 
 void SnapshotTaker::abandon(const Taking& taking, const Error& why) {
     if (taking.purpose == Purpose::kRehearsal) {
         if (!taking.snapshot.seems_empty()) {
-            taking.of.front().replica.agreement().comparison()->on_snapshot(
-                shared_.host.index(), why.message);
+            taking.of->replica.agreement().comparison()->on_snapshot(shared_.host.index(), why.message);
         }
         return;
     }
     if (taking.purpose == Purpose::kHandOver) {
         shared_.report(why);
-        return taking.of.front().switches.on_failed(why);
+        return taking.of->switches.on_failed(why);
     }
     // The state may just be empty. If take_snapshot is a stub, the leader's own asks show that.
     if (taking.purpose == Purpose::kQuickStart && taking.snapshot.is_stub()) {
-        return void(taking.of.front().snapshots.on_failed(shared_.host.position(), why));
+        return void(taking.of->snapshots.on_failed(shared_.host.position(), why));
     }
-    on_failed(taking.of, shared_.host.position(), why);
+    on_failed(*taking.of, shared_.host.position(), why);
     if (taking.purpose == Purpose::kAsk) {
-        taking.of.front().snapshots.finish_ask(why.message, taking.snapshot.is_stub());
+        taking.of->snapshots.finish_ask(why.message, taking.snapshot.is_stub());
     }
 }
 
 void SnapshotTaker::store_fetched(const Replica& of, std::shared_ptr<SnapshotFile> file, const Place& place) {
     const auto found = std::ranges::find(subjects_, &of, [](const Subject& each) { return &each.replica; });
-    store({found, 1}, std::move(file), place);
+    store(*found, std::move(file), place);
 }
 
-void SnapshotTaker::store(Subjects of, std::shared_ptr<SnapshotFile> file, const Place& place) {
+void SnapshotTaker::store(const Subject& subject, std::shared_ptr<SnapshotFile> file, const Place& place) {
     FULMAR_ASSERT(!storing_, "one snapshot is stored at a time");
-    const bool is_of_all = of.size() == subjects_.size();
-    const std::string suffix = !shared_.has_folder() ? suffix_for(shared_.options.build)
-                               : is_of_all           ? ""
-                                                     : suffix_for(of.front().replica.group());
+    const std::string suffix = !shared_.has_folder()   ? suffix_for(shared_.options.build)
+                               : subjects_.size() == 1 ? ""
+                                                       : suffix_for(subject.replica.group());
     shared_.store->store(std::move(file), place.index, suffix);
-    storing_ = Storing{of, place};
+    storing_ = Storing{&subject, place};
 }
 
 void SnapshotTaker::poll_store() {
@@ -284,20 +274,15 @@ void SnapshotTaker::poll_store() {
     }
     const Storing stored = *std::exchange(storing_, std::nullopt);
     if (const auto error = shared_.store->take_error()) {
-        return on_failed(stored.of, stored.place.position, *error);
+        return on_failed(*stored.of, stored.place.position, *error);
     }
     counters_.set_failed_snapshots(failures_ = 0);
-    for (const Subject& subject : stored.of) {
-        subject.snapshots.on_stored(stored.place);
-    }
+    stored.of->snapshots.on_stored(stored.place);
 }
 
-void SnapshotTaker::on_failed(Subjects of, std::int64_t position, const Error& why) {
+void SnapshotTaker::on_failed(const Subject& subject, std::int64_t position, const Error& why) {
     counters_.set_failed_snapshots(++failures_);
-    std::uint64_t restarts_from = 0;
-    for (const Subject& subject : of) {
-        restarts_from = subject.snapshots.on_failed(position, why);
-    }
+    const std::uint64_t restarts_from = subject.snapshots.on_failed(position, why);
     shared_.report({why.code, why.message + "; the replica continues, and would restart from index " +
                                   std::to_string(restarts_from)});
 }

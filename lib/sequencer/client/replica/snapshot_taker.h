@@ -55,9 +55,8 @@ class SnapshotTaker {
 
   private:
     enum class Purpose : std::uint8_t { kFolder, kQuickStart, kAsk, kHandOver, kRehearsal };
-    using Subjects = std::span<const Subject>;  ///< one application, or all in format version 1
     struct Taking {
-        Subjects of;
+        const Subject* of;
         Purpose purpose;
         HostSnapshot snapshot;
         std::shared_ptr<SnapshotFile> file{};
@@ -65,14 +64,14 @@ class SnapshotTaker {
         Instant begun_at{};
     };
     struct Checking {
-        Subjects of;
+        const Subject* of;
         Purpose purpose;
         Place place;
         std::shared_ptr<SnapshotFile> file;
         std::unique_ptr<SnapshotChecker::Check> check{};
     };
     struct Storing {
-        Subjects of;
+        const Subject* of;
         Place place;
     };
 
@@ -96,8 +95,8 @@ class SnapshotTaker {
     /// uploaded.
     [[nodiscard]] bool sends_asked(const Subject& subject) const;
     void abandon(const Taking& taking, const Error& why);
-    void store(Subjects of, std::shared_ptr<SnapshotFile> file, const Place& place);
-    void on_failed(Subjects of, std::int64_t position, const Error& why);
+    void store(const Subject& subject, std::shared_ptr<SnapshotFile> file, const Place& place);
+    void on_failed(const Subject& subject, std::int64_t position, const Error& why);
 
     FollowerServices& shared_;
     ProcessCounters& counters_;

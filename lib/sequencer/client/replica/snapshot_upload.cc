@@ -99,8 +99,7 @@ void SnapshotUpload::on_result(const cluster_client::VisitResult& answer, std::u
     using cluster::VisitFault;
     if (!answer.is_ok()) {
         const bool may_pass = answer.fault == VisitFault::kAgain || answer.fault == VisitFault::kNotLeader ||
-                              answer.fault == VisitFault::kGone || answer.fault == VisitFault::kUnreachable ||
-                              answer.fault == VisitFault::kUnsupported;
+                              answer.fault == VisitFault::kGone || answer.fault == VisitFault::kUnreachable;
         if (!may_pass) {
             return give_up(answer.text);
         }

@@ -14,7 +14,7 @@ namespace {
 
 std::string why_unacceptable(const SwitchFacts& facts) {
     const Rules& rules = facts.application.rules;
-    if (const Status known = check_repairable(facts); !known) {
+    if (const Status known = check_heard(facts); !known) {
         return known.error().message;
     }
     if (rules.hand_over() != nullptr) {
@@ -75,8 +75,7 @@ std::optional<Acceptances::Outcome> Acceptances::accept(
     const SourceState& source, Instant given, bool may_wait) {
     const ClaimedApplication* application = retention_.claims().find(source.name);
     if (application == nullptr) {
-        return Outcome{
-            .obstacle = "it is not registered: run `fulmar cluster upgrade`, and link older programs again"};
+        return Outcome{.obstacle = "it is not registered: start one of its replicas"};
     }
     const SwitchFacts facts = switches_.facts_of(*application);
     // The outcome must not rest on a replica that has just died. Each one is soon heard, or absent.
@@ -93,7 +92,7 @@ std::optional<Acceptances::Outcome> Acceptances::accept(
     const bool may_agree_soon = revives && std::ranges::any_of(source.writers, [&](const Writer& each) {
         return source.dispute.find(each.session) == nullptr;
     });
-    if (may_wait && facts.level >= cluster::Level::kRepair && (may_agree_soon || !facts.unheard.empty())) {
+    if (may_wait && (may_agree_soon || !facts.unheard.empty())) {
         return std::nullopt;
     }
     if (std::string obstacle = why_unacceptable(facts); !obstacle.empty()) {

@@ -27,7 +27,7 @@ std::string find_fault(const Result<ControlCommand>& command, bool is_admin, con
     }
     return sbe::known<ControlVerbType>(command->verb)
                ? ""
-               : "this member does not know that command, because it runs an older version: upgrade it";
+               : "this member does not know that command: run this tool's release on it";
 }
 
 void answer_operator(cluster::ClientSessions& sessions, cluster::SessionId session,

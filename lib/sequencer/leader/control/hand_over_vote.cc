@@ -37,7 +37,7 @@ std::string HandOverVote::needed_but_silent() const {
 
 bool HandOverVote::may_vote(const ReplicaHeartbeat& replica) const {
     const std::optional<Place>& parked = replica.build.parked;
-    return replica.build.votes && replica.version == begun_.from && replica.diverged_at == 0 &&
+    return replica.version == begun_.from && replica.diverged_at == 0 &&
            (!parked || begun_.hands_over_at(*parked));
 }
 

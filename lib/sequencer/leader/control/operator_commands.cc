@@ -48,11 +48,7 @@ void OperatorCommands::log(GivenCommand given, Instant now) {
     const bool changes_rules =
         given.command.verb >= ControlVerb::kSwitch && given.command.verb != ControlVerb::kLimit;
     const Instant deadline = now + std::clamp(given.timeout, Duration{}, kLoggingTimeoutMax);
-    if (given.command.verb != ControlVerb::kHalt && !changes_rules && !retention_.is_active()) {
-        given.answer(
-            {"the cluster is at level 1, where members keep neither claims nor applications' snapshots: raise it "
-             "with `fulmar cluster upgrade`"});
-    } else if (pending_.size() >= kPendingMax) {
+    if (pending_.size() >= kPendingMax) {
         given.answer({"too many commands wait for the leader: try again", true});
     } else if (!changes_rules) {
         pending_.push_back({std::move(given), member_.leadership.term, deadline});
@@ -145,10 +141,6 @@ std::optional<Status> OperatorCommands::retire(const std::string& name, bool giv
 }
 
 std::optional<Status> OperatorCommands::limit(const ControlCommand& wanted, std::string& warning) {
-    if (member_.state.history().level < cluster::Level::kLimits) {
-        return fail(ErrorCode::kGeneric,
-            "limits need level 6 of the log: upgrade all members, and run `fulmar cluster upgrade`");
-    }
     const Claims::Limits& limits = retention_.claims().limits();
     const auto is_covered = [&](const SourceState& each) { return GatewayLimits::covers(wanted.name, each); };
     const auto is_of_name = [&](const auto& each) { return each.first.first == wanted.name; };

@@ -42,7 +42,6 @@ enum class SwitchWay : std::uint8_t { kAlreadyActive, kInPlace, kByHandOver, kBy
 struct ControlOutcome {
     std::string refusal{};           ///< one line that says why the command has failed
     bool is_transient = false;       ///< Nothing was done, and the same command may succeed in a moment.
-    bool is_leader_older = false;    ///< The refusal comes from a leader that does not know `drops_earlier`.
     std::string explanation{};       ///< kContinue, kLimit: a sentence about what holds from now on
     std::optional<SwitchWay> way{};  ///< kPlanSwitch
     std::string unchecked{};         ///< kPlanChecks: why a hand-over would not notice a loss of state
@@ -59,12 +58,12 @@ enum class StatusTopic : std::uint8_t {
     kSources,     ///< SequencerAnswer
     kRetention,   ///< RetentionAnswer
     kStandbys,    ///< StandbysAnswer
-    kCanaries,    ///< CanariesAnswer; an older member declines
-    kVersions,    ///< VersionsAnswer; a member declines below Level::kFast
-    kUnchecked,   ///< UncheckedAnswer; a member declines below Level::kFast, and unless it leads
+    kCanaries,    ///< CanariesAnswer
+    kVersions,    ///< VersionsAnswer; a member declines until it has applied a history
+    kUnchecked,   ///< UncheckedAnswer; a member declines unless it leads
     kPlacements,  ///< PlacementsAnswer; a member declines unless it leads
-    kZones,       ///< ZonesAnswer (cluster/zones_schema.h); an older member sends its StatusAnswer
-    kMembers,     ///< MembersAnswer (cluster/view_schema.h); an older member sends its StatusAnswer
+    kZones,       ///< ZonesAnswer (cluster/zones_schema.h)
+    kMembers,     ///< MembersAnswer (cluster/view_schema.h)
     kLatency,     ///< LatencyAnswer; a member declines unless it leads
 };
 

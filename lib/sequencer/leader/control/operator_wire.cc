@@ -4,8 +4,8 @@
 
 #include <algorithm>
 #include <array>
-#include <charconv>
 
+#include "base/parse.h"
 #include "cluster/view_schema.h"
 #include "cluster/visit_schema.h"
 #include "cluster/zones_schema.h"
@@ -23,7 +23,7 @@ constexpr std::string_view kExplainWord = "explain";
 // An answer's field `refusal` tells a success if it begins with one of these, or is the name of a SwitchWay.
 constexpr std::string_view kExplanationPrefix = "done: ";
 constexpr std::string_view kUncheckedPrefix = "a loss of state would go unnoticed: ";
-// A refusal has this and ControlOutcome::awaited in brackets at its end. An older tool prints the whole.
+// A refusal has this and ControlOutcome::awaited in brackets at its end.
 constexpr std::string_view kAwaitedMark = " (so far, ";
 
 /// The verb and the field `memberId` that ask for a topic. Without a constant, the field has `first`.
@@ -83,17 +83,6 @@ std::vector<std::byte> encode_control(
         sbe::encoded_length<M> + command.name.size() + replica.size());
 }
 
-/// Returns false unless all of `text` is a decimal that fits.
-bool read_decimal(std::string_view text, auto& number) {
-    const char* const end = text.data() + text.size();
-    const auto parsed = std::from_chars(text.data(), end, number);
-    return parsed.ec == std::errc() && parsed.ptr == end;
-}
-
-std::string no_index_refusal(std::string_view text) {
-    return quote(text) + " is no index";
-}
-
 Result<ControlCommand> decode_control(ControlVerb verb, std::string_view name, std::string_view replica) {
     const std::string_view rate = replica.substr(0, replica.find(' '));
     replica.remove_prefix(verb == ControlVerb::kLimit ? std::min(rate.size() + 1, replica.size()) : 0);
@@ -111,22 +100,23 @@ Result<ControlCommand> decode_control(ControlVerb verb, std::string_view name, s
         case ControlVerb::kRetire: command.gives_up_state = replica == kGiveUpWord; break;
         case ControlVerb::kDropSnapshot:
             command.drops_earlier = replica == kEarlierWord;
-            if (!command.drops_earlier && !read_decimal(replica, command.index)) {
+            if (!command.drops_earlier && !base::parse_into(replica, command.index)) {
                 return fail(ErrorCode::kGeneric,
-                    no_index_refusal(replica) + ": `fulmar sequencer status` lists the snapshots");
+                    quote(replica) + " is no index: `fulmar sequencer status` lists the snapshots");
             }
             break;
         case ControlVerb::kLimit:
             command.application = replica;
-            if (!read_decimal(rate, command.rate) || command.rate < kNoLimit || command.rate > kLimitMax) {
+            if (!base::parse_into(rate, command.rate) || command.rate < kNoLimit ||
+                command.rate > kLimitMax) {
                 return fail(
                     ErrorCode::kGeneric, "a rate must be a number from 0 to " + std::to_string(kLimitMax));
             }
             break;
-        case ControlVerb::kSkip: is_readable = read_decimal(replica, command.index); break;
+        case ControlVerb::kSkip: is_readable = base::parse_into(replica, command.index); break;
         case ControlVerb::kSwitch:
         case ControlVerb::kPlanSwitch:
-        case ControlVerb::kPlanChecks: is_readable = read_decimal(replica, command.version); break;
+        case ControlVerb::kPlanChecks: is_readable = base::parse_into(replica, command.version); break;
     }
     if (!is_readable) {
         return fail(ErrorCode::kGeneric,
@@ -190,9 +180,7 @@ ControlOutcome decode_outcome(const ControlCommand& command, std::string_view re
             return {.way = way};
         }
     }
-    // An older leader takes the word for an index.
-    const bool is_older = command.drops_earlier && refusal.starts_with(no_index_refusal(kEarlierWord));
-    return {std::string(refusal), is_transient, is_older};
+    return {std::string(refusal), is_transient};
 }
 
 std::string_view to_string(SwitchWay way) {

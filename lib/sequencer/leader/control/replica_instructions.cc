@@ -124,9 +124,8 @@ void ReplicaInstructions::take(
     }
     const Step wanted{given.command.verb, given.command.name, given.command.replica};
     // A new leader must first hear which replicas are running.
-    const Retention* retention = active_retention();
     const bool is_early =
-        wanted.verb != ControlVerb::kPromote && retention != nullptr && !retention->knows_replicas();
+        wanted.verb != ControlVerb::kPromote && retention_ != nullptr && !retention_->knows_replicas();
     if (!is_early && continues_parked(given)) {
         return given.answer({});
     }
@@ -169,9 +168,8 @@ Result<std::vector<ReplicaInstructions::Step>> ReplicaInstructions::plan(const S
         const bool is_done = !wanted.replica.empty() && is_writing(named, wanted.replica);
         return is_done ? std::vector<Step>() : std::vector{wanted};
     }
-    const Retention* retention = active_retention();
     const bool is_registered =
-        retention != nullptr && retention->claims().find(wanted.application) != nullptr;
+        retention_ != nullptr && retention_->claims().find(wanted.application) != nullptr;
     if (named == nullptr && !is_registered && !wanted.application.empty()) {
         return refuse(
             "nobody has written as '" + wanted.application + "': `fulmar sequencer status` lists the names");
@@ -185,17 +183,12 @@ Result<std::vector<ReplicaInstructions::Step>> ReplicaInstructions::plan(const S
     return plan_snapshots(wanted);
 }
 
-Retention* ReplicaInstructions::active_retention() const {
-    return retention_ != nullptr && retention_->is_active() ? retention_ : nullptr;
-}
-
 const RegisteredReplica* ReplicaInstructions::find_registered(
     std::string_view application, std::string_view replica) const {
-    const Retention* retention = active_retention();
     const ClaimedApplication* registered =
-        retention == nullptr ? nullptr : retention->claims().find(application);
+        retention_ == nullptr ? nullptr : retention_->claims().find(application);
     const RegisteredReplica* found =
-        registered == nullptr ? nullptr : retention->replicas().find(registered->id, replica);
+        registered == nullptr ? nullptr : retention_->replicas().find(registered->id, replica);
     return found != nullptr && !found->said.from_start ? found : nullptr;
 }
 
@@ -203,7 +196,7 @@ const RegisteredReplica* ReplicaInstructions::find_registered(
 bool ReplicaInstructions::is_undecided(const SourceState& application) const {
     return admission_.holds(application) ||
            (acceptances_ != nullptr && acceptances_->is_stranded(application)) ||
-           (active_retention() != nullptr && application.dispute.verdict() != Dispute::Verdict::kNone);
+           (retention_ != nullptr && application.dispute.verdict() != Dispute::Verdict::kNone);
 }
 
 Result<std::vector<ReplicaInstructions::Step>> ReplicaInstructions::plan_snapshots(const Step& wanted) const {
@@ -215,7 +208,6 @@ Result<std::vector<ReplicaInstructions::Step>> ReplicaInstructions::plan_snapsho
     const auto is_selected = [&wanted](const std::string& name) {
         return wanted.application.empty() || wanted.application == name;
     };
-    const Retention* retention = active_retention();
     std::vector<Step> steps;
     for (const SourceState& source : applied_.sources()) {
         if (is_selected(source.name)) {
@@ -223,16 +215,14 @@ Result<std::vector<ReplicaInstructions::Step>> ReplicaInstructions::plan_snapsho
         }
     }
     for (const ClaimedApplication& application :
-        retention == nullptr ? std::span<const ClaimedApplication>() : retention->claims().applications()) {
+        retention_ == nullptr ? std::span<const ClaimedApplication>() : retention_->claims().applications()) {
         if (is_selected(application.name)) {
             plan_registered(wanted, application, steps);
         }
     }
     if (steps.empty()) {
         return refuse(
-            retention == nullptr
-                ? "no selected replica keeps snapshots: start it with --snapshots FOLDER"
-                : "no selected replica keeps snapshots: start one without --from-start, or one of an older build with --snapshots FOLDER");
+            "no selected replica keeps snapshots: start one without --from-start, or with --snapshots FOLDER");
     }
     std::ranges::reverse(steps);
     return steps;
@@ -249,13 +239,13 @@ void ReplicaInstructions::plan_folders(
         }
     }
     // The operator hears of an application whose replicas have all left, where `retire` can end that.
-    const Retention* retention = active_retention();
-    if (retention == nullptr || retention->claims().find(source.name) != nullptr || !source.writers.empty() ||
-        !wanted.replica.empty() || (wanted.application.empty() && source.is_halted)) {
+    if (retention_ == nullptr || retention_->claims().find(source.name) != nullptr ||
+        !source.writers.empty() || !wanted.replica.empty() ||
+        (wanted.application.empty() && source.is_halted)) {
         return;
     }
     for (const ReplicaSnapshot& snapshot : source.snapshots) {
-        if (is_unretired(retention->claims(), source, snapshot)) {
+        if (is_unretired(retention_->claims(), source, snapshot)) {
             steps.push_back({wanted.verb, source.name, snapshot.replica});
         }
     }

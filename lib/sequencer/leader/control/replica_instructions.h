@@ -101,9 +101,6 @@ class ReplicaInstructions {
     /// Adds the steps for the replicas that keep snapshots only in their folders.
     void plan_folders(const Step& wanted, const SourceState& source, std::vector<Step>& steps) const;
     [[nodiscard]] Result<std::vector<Step>> plan_snapshots(const Step& wanted) const;
-    /// Returns the retention if the members keep snapshots, and otherwise null.
-    [[nodiscard]] Retention* active_retention() const;
-    /// Returns the replica if it is registered and sends its snapshots, and otherwise null.
     [[nodiscard]] const RegisteredReplica* find_registered(
         std::string_view application, std::string_view replica) const;
     /// Lets parked replicas try again if this is `continue`. Returns whether that completes the command.

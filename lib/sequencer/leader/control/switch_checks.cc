@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "sequencer/leader/version_gate.h"
 #include "sequencer/order/rebuild.h"
 #include "sequencer/retention/wording.h"
 
@@ -38,13 +37,7 @@ Status check_changeable(const SwitchFacts& facts) {
             "the kept log has 256 switches and skips of " + quote(application.name) +
                 ", which is the limit: take snapshots, and wait for `sequencer.retention` or shorten it");
     }
-    const auto old = std::ranges::find_if(
-        facts.running, [](const ReplicaHeartbeat* each) { return !each->build.is_told; });
-    if (old != facts.running.end() || !facts.unheard.empty()) {
-        return not_yet(why_outdated_replica(
-            base::printable(old != facts.running.end() ? (*old)->replica : facts.unheard)));
-    }
-    return Done{};
+    return check_heard(facts);
 }
 
 namespace {
@@ -77,8 +70,8 @@ const ReplicaHeartbeat* awaited_writer(const SwitchFacts& facts) {
     // A replica sends no heartbeat while it replays a long batch.
     for (const auto* replicas : {&facts.running, &facts.silent}) {
         for (const ReplicaHeartbeat* each : *replicas) {
-            if (writes_as_active(facts, *each) && !each->is_live && each->build.votes &&
-                each->diverged_at == 0 && !each->build.parked && !each->build.fault) {
+            if (writes_as_active(facts, *each) && !each->is_live && each->diverged_at == 0 &&
+                !each->build.parked && !each->build.fault) {
                 return each;
             }
         }
@@ -86,25 +79,15 @@ const ReplicaHeartbeat* awaited_writer(const SwitchFacts& facts) {
     return nullptr;
 }
 
-Status check_repairable(const SwitchFacts& facts) {
-    if (facts.level < cluster::Level::kRepair) {
-        return fail(ErrorCode::kGeneric,
-            "the cluster is below level 4, so its log cannot record that: raise it with `fulmar cluster upgrade`");
-    }
-    for (const auto* replicas : {&facts.running, &facts.waiting}) {
-        for (const ReplicaHeartbeat* each : *replicas) {
-            if (!each->build.knows_repairs) {
-                return not_yet(why_outdated_replica(base::printable(each->replica)));
-            }
-        }
-    }
+Status check_heard(const SwitchFacts& facts) {
     return facts.unheard.empty() ? Status(Done{})
-                                 : not_yet(why_outdated_replica(base::printable(facts.unheard)));
+                                 : not_yet("replica " + quote(facts.unheard) +
+                                           " writes, but sends no heartbeat: wait for it, or stop it");
 }
 
 bool waits_for_switch(const ClaimedApplication& application, const BuildReport& build) {
     const Rules& rules = application.rules;
-    return build.is_told && !build.versions.has(application.active_version()) &&
+    return !build.versions.has(application.active_version()) &&
            (build.awaits_switch || rules.last_switch() != nullptr || rules.hands_over_to(build.versions));
 }
 
@@ -189,7 +172,7 @@ Status check_skip(
         return fail(ErrorCode::kGeneric, name + " fails outside on_message and on_timer at " + message +
                                              ", which cannot be skipped: start a corrected build");
     }
-    return thrown.fault.callback == Callback::kTimer ? check_repairable(facts) : Status(Done{});
+    return Done{};
 }
 
 bool has_handed_in(const ClaimedApplication& application, std::uint32_t version) {

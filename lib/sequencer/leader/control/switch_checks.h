@@ -9,7 +9,6 @@
 #include <string>
 #include <vector>
 
-#include "cluster/history.h"
 #include "fulmar/result.h"
 #include "sequencer/order/claims.h"
 #include "sequencer/order/heartbeat.h"
@@ -25,7 +24,6 @@ struct SwitchFacts {
     std::vector<const ReplicaHeartbeat*> silent{};   ///< those that have lately fallen silent, dead or busy
     std::string unheard{};  ///< a writer that reports but sends no heartbeat, if there is one
     std::int64_t log_begin = 0;
-    cluster::Level level = cluster::kNewestLevel;
 };
 
 /// Replicas have reported this exception or these deaths to this leader.
@@ -46,8 +44,8 @@ struct ThrowFacts {
 [[nodiscard]] const ReplicaHeartbeat* awaited_writer(const SwitchFacts& facts);
 /// Checks what every switch and every skip needs.
 [[nodiscard]] Status check_changeable(const SwitchFacts& facts);
-/// Checks that the cluster and all replicas know the rules of Level::kRepair.
-[[nodiscard]] Status check_repairable(const SwitchFacts& facts);
+/// Checks that the leader has the heartbeats of all writers.
+[[nodiscard]] Status check_heard(const SwitchFacts& facts);
 /// Whether a replica of this build has no part in the application until a hand-over.
 [[nodiscard]] bool waits_for_switch(const ClaimedApplication& application, const BuildReport& build);
 /// Returns ChangeKind::kInPlace or ChangeKind::kBegun. `to` is not the active version.

@@ -39,18 +39,18 @@ std::string recovering_writer(const SwitchFacts& facts, const RegisteredReplicas
 }  // namespace
 
 std::optional<Status> SwitchHandler::advance(Command& command) {
-    if (member_.state.history().level < cluster::Level::kFast) {
-        return fail(ErrorCode::kGeneric,
-            "the cluster is below level 3, so its log can record neither switches nor skips: raise it with `fulmar cluster upgrade`");
-    }
     if (!follow_leadership() || !is_settled()) {
         return std::nullopt;
     }
+    if (command.wanted.verb != ControlVerb::kSkip && command.wanted.verb != ControlVerb::kCancelSwitch &&
+        lacks_first_version(command.wanted.name)) {
+        return name_first_version(command);
+    }
     const ClaimedApplication* application = retention_.claims().find(command.wanted.name);
     if (application == nullptr) {
-        return fail(ErrorCode::kGeneric,
-            "no application is registered as " + quote(command.wanted.name) +
-                ": see `fulmar sequencer status` for the names, and link an older program again");
+        return fail(
+            ErrorCode::kGeneric, "no application is registered as " + quote(command.wanted.name) +
+                                     ": see `fulmar sequencer status` for the names, and start a replica");
     }
     if (command.wanted.verb == ControlVerb::kPlanChecks) {
         command.outcome.unchecked = why_unchecked(facts_of(*application), command.wanted.version);
@@ -64,6 +64,22 @@ std::optional<Status> SwitchHandler::advance(Command& command) {
     }
     return command.wanted.verb == ControlVerb::kSkip ? advance_skip(*application, command)
                                                      : advance_switch(*application, command);
+}
+
+std::optional<Status> SwitchHandler::name_first_version(Command& command) {
+    const ControlCommand& wanted = command.wanted;
+    if (wanted.verb != ControlVerb::kSwitch) {
+        command.outcome.way = SwitchWay::kInPlace;
+        return Done{};
+    }
+    first_versions_[wanted.name] = wanted.version;
+    auto refused = refuse(command, {ErrorCode::kResourceTemporarilyUnavailable,
+                                       "no replica of version " + std::to_string(wanted.version) +
+                                           " waits: start one, and switch again"});
+    if (refused) {
+        first_versions_.erase(wanted.name);
+    }
+    return refused;
 }
 
 std::optional<Status> SwitchHandler::refuse(const Command& command, const Error& why) const {

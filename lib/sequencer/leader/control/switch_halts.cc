@@ -16,7 +16,7 @@ const Caution& SwitchHandler::caution_of(const ClaimedApplication& application) 
 }
 
 bool SwitchHandler::log_caution(const ClaimedApplication& application) {
-    if (member_.state.history().level < cluster::Level::kCautions) {
+    if (!member_.state.history().has_cautions()) {
         return true;
     }
     if (!is_settled()) {
@@ -96,8 +96,7 @@ bool SwitchHandler::is_halted(const ClaimedApplication& application, const Repli
 
 std::optional<bool> SwitchHandler::is_halted(const SourceState& source, std::string_view replica) const {
     const ClaimedApplication* application = retention_.claims().find(source.name);
-    if (application == nullptr || member_.state.history().level < cluster::Level::kFast ||
-        caution_of(*application).halted_builds.empty()) {
+    if (application == nullptr || caution_of(*application).halted_builds.empty()) {
         return is_halted(source) && !FULMAR_PLANTED(kRestartEndsHalt);
     }
     const RegisteredReplica* heard = replicas_.find(application->id, replica);

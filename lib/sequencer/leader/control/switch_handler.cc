@@ -26,8 +26,7 @@ bool has_heir(const SwitchFacts& facts) {
 }  // namespace
 
 bool SwitchHandler::follow_leadership() {
-    const bool leads = member_.leadership.is_ours && leader_.is_leading() &&
-                       member_.state.history().level >= cluster::Level::kFast;
+    const bool leads = member_.leadership.is_ours && leader_.is_leading();
     const auto term = leads ? std::optional<std::int64_t>(member_.leadership.term) : std::nullopt;
     if (std::exchange(term_, term) != term) {
         appended_until_ = 0;
@@ -36,12 +35,21 @@ bool SwitchHandler::follow_leadership() {
         leader_.clear_stops();
         memories_.clear();
         cautions_.clear();
+        first_versions_.clear();
     }
     return leads;
 }
 
 bool SwitchHandler::is_settled() const {
     return member_.state.position() >= appended_until_;
+}
+
+bool SwitchHandler::lacks_first_version(const std::string& name) const {
+    if (retention_.claims().find(name) != nullptr) {
+        return false;
+    }
+    const SourceState* source = leader_.applied().find(name);
+    return source != nullptr && source->kind == SourceKind::kGroup && !retention_.claims().is_retired(name);
 }
 
 RuleChange SwitchHandler::change_now(ChangeKind kind, std::uint32_t from, std::uint32_t to) const {
@@ -66,24 +74,23 @@ bool SwitchHandler::log(
 Result<HeartbeatAnswer> SwitchHandler::answer(
     ReplicaHeartbeat heartbeat, std::span<const std::byte> principal) {
     const ClaimedApplication* application = retention_.claims().find(heartbeat.name);
-    const bool has_rules = follow_leadership();
+    const bool leads = follow_leadership();
     // A halted replica has not learned its application's id, and must not begin anew after a retirement.
     if (const auto halted = halted_.find(heartbeat.instance);
         halted != halted_.end() && (application == nullptr || application->id != halted->second)) {
         heartbeat.application = halted->second;
     }
     // The first version that registers is the active one. It must be the one that wrote at level 1.
-    if (has_rules && application == nullptr && heartbeat.build.awaits_switch &&
-        !heartbeat.program.awaits_by_default) {
-        if (const SourceState* source = leader_.applied().find(heartbeat.name);
-            source != nullptr && source->kind == SourceKind::kGroup &&
-            !retention_.claims().is_retired(heartbeat.name)) {
+    if (leads && heartbeat.build.awaits_switch && lacks_first_version(heartbeat.name)) {
+        const auto named = first_versions_.find(heartbeat.name);
+        if (named == first_versions_.end() || !heartbeat.build.versions.has(named->second)) {
             return fail(ErrorCode::kResourceTemporarilyUnavailable,
-                "the earlier replicas of " + quote(heartbeat.name) +
-                    " have not told their version yet: start one that is linked with this release, or leave out --await-switch; with a cluster file, add --no-await-switch");
+                "the log does not say which version has written it: run `fulmar sequencer switch " +
+                    heartbeat.name + " --to VERSION`");
         }
+        heartbeat.version = named->second;
     }
-    if (!has_rules || application == nullptr) {
+    if (!leads || application == nullptr) {
         return retention_.on_heartbeat(std::move(heartbeat), principal);
     }
     FULMAR_TRY(told, retention_.inform(heartbeat, principal));
@@ -91,16 +98,12 @@ Result<HeartbeatAnswer> SwitchHandler::answer(
         return told;
     }
     const BuildReport& build = heartbeat.build;
-    if ((!build.is_told && application->rules.binds()) ||
-        (!build.knows_repairs && application->rules.has_repairs())) {
-        return fail(ErrorCode::kGeneric, why_outdated_replica(heartbeat.replica));
-    }
     drop_overtaken(*application, heartbeat);
     const std::uint32_t active = application->active_version();
     if (heartbeat.version == active && heartbeat.is_live && build.threw_at == 0 && is_settled()) {
         memories_[application->id].has_switched = true;
     }
-    if (build.is_told && build.versions.has(active)) {
+    if (build.versions.has(active)) {
         heartbeat.version = active;
     }
     const bool is_starting = std::exchange(heartbeat.application, application->id) == 0;
@@ -175,7 +178,7 @@ void SwitchHandler::remember(const ClaimedApplication& application, const Replic
     if (heartbeat.version != application.active_version() || heartbeat.diverged_at != 0) {
         return;
     }
-    // An older replica does not name its history. Beyond the log's end, it has read one that was cut.
+    // A replica that knows no history yet may be beyond the log's end, in one that was cut.
     if (std::max(heartbeat.applied, build.threw_at) > leader_.last_index()) {
         return;
     }
@@ -216,8 +219,7 @@ std::optional<health::Trouble> SwitchHandler::dissent_in(const ClaimedApplicatio
 SwitchFacts SwitchHandler::facts_of(const ClaimedApplication& application) const {
     SwitchFacts facts{.application = application,
         .source = leader_.applied().find(application.name),
-        .log_begin = std::max(member_.log.begin_position(), retention_.claims().released().position),
-        .level = member_.state.history().level};
+        .log_begin = std::max(member_.log.begin_position(), retention_.claims().released().position)};
     const auto writers = facts.source == nullptr ? std::span<const Writer>() : facts.source->writers;
     for (const RegisteredReplica& replica : replicas_.of(application.id)) {
         const ReplicaHeartbeat& said = replica.said;

@@ -2,7 +2,7 @@
 /// (order/rules.h). An operator asks for some changes, and others follow from the replicas' heartbeats, such
 /// as the end of a hand-over. It also decides which replicas a halt keeps out.
 ///
-/// It needs level 3 of the log. It decides nothing until its previous entry has been applied.
+/// It decides nothing until its previous entry has been applied.
 /// threads: the member's thread.
 #pragma once
 
@@ -111,9 +111,12 @@ class SwitchHandler {
         std::uint64_t last_build = 0;  ///< of the last writer that was heard, or 0
     };
 
-    /// Returns whether this member leads at a level that has rules.
+    /// Returns whether this member leads.
     bool follow_leadership();
     [[nodiscard]] bool is_settled() const;
+    /// Whether the application has written at level 1, which logs no versions, and has not registered since.
+    [[nodiscard]] bool lacks_first_version(const std::string& name) const;
+    [[nodiscard]] std::optional<Status> name_first_version(Command& command);
     void remember(const ClaimedApplication& application, const ReplicaHeartbeat& heartbeat);
     /// A writer has reached the place of a hand-over that has ended without its vote.
     void judge_late_vote(
@@ -179,6 +182,7 @@ class SwitchHandler {
     std::map<ApplicationId, Memory> memories_;
     std::map<ApplicationId, Caution> cautions_;      ///< Below level 7 they end with this leader's term.
     std::map<std::uint64_t, ApplicationId> halted_;  ///< by the instances that keep_waiting() has refused
+    std::map<std::string, std::uint32_t> first_versions_;  ///< what running `switch` commands name
 };
 
 }  // namespace fulmar::sequencer

@@ -10,7 +10,7 @@ namespace {
 Result<RuleChange> undo_switch(const WayOutFacts& facts, const RuleChange& undoing) {
     const ClaimedApplication& application = facts.usual.application;
     const std::string former = "version " + std::to_string(undoing.to) + " of " + quote(application.name);
-    FULMAR_TRY_VOID(check_repairable(facts.usual));
+    FULMAR_TRY_VOID(check_heard(facts.usual));
     FULMAR_TRY_VOID(check_changeable(facts.usual));
     if (facts.usual.source != nullptr && facts.outputs != facts.usual.source->sequence) {
         return fail(ErrorCode::kResourceTemporarilyUnavailable,
@@ -23,7 +23,7 @@ Result<RuleChange> undo_switch(const WayOutFacts& facts, const RuleChange& undoi
                                      std::to_string(undoing.from));
     }
     const auto can_start = [&](const ReplicaHeartbeat* each) {
-        return each->build.knows_repairs && each->build.versions.has(undoing.to) &&
+        return each->build.versions.has(undoing.to) &&
                start_after(undoing, application, facts.stock, each->build.versions).has_value();
     };
     if (std::ranges::none_of(facts.heard, can_start)) {
@@ -64,7 +64,7 @@ Result<RuleChange> switch_where_parked(const WayOutFacts& facts, std::uint32_t t
         facts.parked, {}, [&](const ReplicaHeartbeat* each) { return place_of(each).position; });
     const Place place = place_of(furthest);
     const SwitchFacts& usual = facts.usual;
-    FULMAR_TRY_VOID(check_repairable(usual));
+    FULMAR_TRY_VOID(check_heard(usual));
     FULMAR_TRY_VOID(check_unpassed(facts, place, furthest->build.fault, to));
     FULMAR_TRY(kind, choose_way(usual, to, place));
     // The incoming snapshot lies at the place, and is a state of version `to`.
@@ -116,10 +116,8 @@ bool could_switch_if_parked(const WayOutFacts& facts) {
     const auto is_former = [&](const ReplicaHeartbeat* each) {
         return undoing && undoing->to < undoing->from && each->build.versions.has(undoing->to);
     };
-    const auto can_park = [](const ReplicaHeartbeat* each) { return each->build.knows_repairs; };
-    return facts.parked.empty() && facts.usual.level >= cluster::Level::kRepair &&
-           (!facts.usual.waiting.empty() || std::ranges::any_of(facts.heard, is_former)) &&
-           std::ranges::all_of(facts.heard, can_park);
+    return facts.parked.empty() &&
+           (!facts.usual.waiting.empty() || std::ranges::any_of(facts.heard, is_former));
 }
 
 std::optional<std::uint32_t> untried_successor(const WayOutFacts& facts) {

@@ -22,8 +22,8 @@ struct PlacedReplica {
 };
 
 /// Returns the writers and standbys that are live, have caught up and have not diverged. It leaves out those
-/// that use no member's driver, and those of older releases. The list is empty unless this member leads.
-/// It may be incomplete until Retention::knows_replicas().
+/// that use no member's driver. The list is empty unless this member leads. It may be incomplete until
+/// Retention::knows_replicas().
 /// retention: null at the first level.
 [[nodiscard]] std::vector<PlacedReplica> placed_replicas(
     const OrderState& applied, const Leader& leader, const Retention* retention);

@@ -59,7 +59,7 @@ class ReplicaRoster {
 
     /// The standbys of all applications. One that was just promoted stays here until it times out.
     [[nodiscard]] std::span<const StandbyReport> standbys() const { return standbys_; }
-    /// It is empty for a replica that is catching up, and for a replica of an earlier build.
+    /// It is empty for a replica that is catching up.
     [[nodiscard]] std::optional<std::uint32_t> version(cluster::SessionId replica) const {
         const auto found = versions_.find(replica);
         return found == versions_.end() ? std::nullopt : std::optional(found->second);

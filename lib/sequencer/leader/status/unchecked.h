@@ -1,8 +1,7 @@
 /// Lists, for operators, the replicas that do not test their snapshots by loading them (lib/decisions/0088).
 /// It also builds the warning that a planned hand-over could lose state unnoticed.
 ///
-/// Such a replica is not reported as a trouble, because it has turned that test off, or is of an earlier
-/// release.
+/// Such a replica is not reported as a trouble, because it has turned that test off.
 /// threads: the member's thread.
 #pragma once
 
