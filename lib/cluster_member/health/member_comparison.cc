@@ -17,6 +17,8 @@ constexpr Duration kLookInterval = milliseconds(250);
 constexpr Duration kDifferenceGracePeriod = seconds(3);
 /// Who asks for a session asks every 10 ms.
 constexpr Duration kStillAsks = milliseconds(500);
+/// No membership has this position. One turn may bring several messages, and judging each would make it long.
+constexpr std::int64_t kJudgeNextTurn = INT64_MIN;
 
 std::string_view cut(std::string_view text) {
     return text.substr(0, kComparedTextMax);
@@ -102,7 +104,7 @@ bool MemberComparison::on_message(const Direction& way, std::span<const std::byt
     });
     if (!is_taken && settings_.on_message(way, message)) {
         is_taken = true;
-        judge();
+        judged_membership_ = kJudgeNextTurn;
     }
     return is_taken;
 }
@@ -120,12 +122,8 @@ void MemberComparison::on(raft::MemberId from, const sbe::Decoder<ListedMember>&
 }
 
 void MemberComparison::on(raft::MemberId from, const sbe::Decoder<RunningServices>& running) {
-    const std::string_view names = running.data<"names">();
-    // Each member repeats them every second.
-    if (const auto known = services_.find(from); known == services_.end() || known->second != names) {
-        note_services(from, names);
-        judge();
-    }
+    note_services(from, running.data<"names">());
+    judge();
 }
 
 void MemberComparison::note_services(raft::MemberId member, std::string_view names) {
@@ -175,7 +173,7 @@ void MemberComparison::answer_requests(std::int64_t position, std::uint64_t hash
 
 void MemberComparison::on(raft::MemberId from, const sbe::Decoder<StateHash>& state) {
     hashes_.note(from, state.get<"position">(), state.get<"hash">());
-    judge();
+    judged_membership_ = kJudgeNextTurn;
 }
 
 // ---- what follows

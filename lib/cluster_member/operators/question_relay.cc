@@ -65,7 +65,8 @@ int QuestionRelay::poll(Instant now, OperatorHandler& handler) {
     for (auto each = relayed_.begin(); each != relayed_.end();) {
         auto& [member, relayed] = *each;
         if (relayed.answer.empty()) {
-            if (!OperatorAnswers::prepare(handler, relayed.question.verb, relayed.question.argument)) {
+            if (work > 0 ||
+                !OperatorAnswers::prepare(handler, relayed.question.verb, relayed.question.argument)) {
                 ++each;
                 continue;
             }
@@ -74,9 +75,7 @@ int QuestionRelay::poll(Instant now, OperatorHandler& handler) {
                                     : refusal(relayed.question);
             relayed.answer.assign(answer.begin(), answer.end());
             relayed.deadline = now + kLeadersAnswerWithin;
-            ++work;
-            ++each;
-            continue;  // The next poll sends it, which keeps this turn short.
+            return 1;  // A turn either makes an answer or sends some, which keeps it short.
         }
         work += send_pieces(member, relayed);
         const bool is_over = relayed.sent == relayed.answer.size() || now >= relayed.deadline;
