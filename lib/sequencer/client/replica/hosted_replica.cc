@@ -30,6 +30,7 @@ void HostedReplica::prepare(SnapshotTaker& taker) {
     taker.add({replica_, registration_, snapshots_, switches_});
     const std::string& group = replica_.group();
     if (sends_heartbeats(shared_.options, group)) {
+        // NOLINTNEXTLINE(bugprone-unchecked-optional-access): a follower has one before it prepares
         heartbeats_.emplace(*shared_.visitor, shared_.options.canary);
     } else {
         queue();

@@ -233,6 +233,7 @@ void ReplicaStart::on_history() {
         error_ = *refusal;
         return;
     }
+    // NOLINTNEXTLINE(bugprone-unchecked-optional-access): this check has just ended
     begun_.trace.history = history_->passed().history;
     if (candidate_.file.empty()) {
         download_.emplace(parts_.bulk_visitor, *parts_.store, candidate_.snapshot, parts_.replica.group());
