@@ -65,7 +65,7 @@ public class Merge
             }
             final CountersReader counters = aeron.countersReader();
             int counter;
-            while (CountersReader.NULL_COUNTER_ID == (counter = RecordingPos.findCounterIdBySession(counters, session)))
+            while (CountersReader.NULL_COUNTER_ID == (counter = RecordingPos.findCounterIdBySession(counters, session, Aeron.NULL_VALUE)))
             {
                 idle("a recording");
             }

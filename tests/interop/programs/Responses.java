@@ -54,7 +54,7 @@ public class Responses
             final CountersReader counters = aeron.countersReader();
             int counter;
             while (CountersReader.NULL_COUNTER_ID ==
-                (counter = RecordingPos.findCounterIdBySession(counters, publication.sessionId())))
+                (counter = RecordingPos.findCounterIdBySession(counters, publication.sessionId(), Aeron.NULL_VALUE)))
             {
                 idle("a recording");
             }

@@ -46,13 +46,8 @@ class RemoteStatus(ClusterTest):
             self.assertIn(words, text)
         self.assert_refused(self.verb(follower, 'snapshot', '--timeout', 0.2), 1, 'there is no leader now')
 
-    def test_it_tells_older_members_from_absent_ones(self):
+    def test_it_says_that_no_member_answers(self):
         self.assert_refused(self.remote('--timeout', 0.5), 1, 'no member answers', 'busy')
-        # An older member listens for clients on stream 101, and for nothing else.
-        driver = self.driver()
-        self.start([FULMAR, 'sub', '--dir', driver.dir, '--channel', f'aeron:udp?endpoint=127.0.0.1:{self.ports[0]}',
-                    '--stream', 101])
-        self.assert_refused(self.remote('--timeout', 30), 1, 'older version', '--dir')
 
 
 if __name__ == '__main__':

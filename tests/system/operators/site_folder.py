@@ -180,10 +180,11 @@ class SiteFolder(SystemTest):
     def test_a_removed_login_is_gone_however_its_line_was_saved(self):
         self.make('--plain')
         for name, path, saved in (('tab', 'secrets/logins', '{}\t'), ('indent', 'secrets/logins', ' {} '),
-                                  ('marked', 'host0/etc/prod/logins', '\ufeff{} ')):
+                                  ('marked', 'host*/etc/prod/logins', '\ufeff{} ')):
             self.change('gateway', name)
-            *others, own = (self.site / path).read_text().splitlines(keepends=True)
-            (self.site / path).write_text(saved.format(name) + own.removeprefix(f'{name} ') + ''.join(others))
+            for file in self.site.glob(path):
+                *others, own = file.read_text().splitlines(keepends=True)
+                file.write_text(saved.format(name) + own.removeprefix(f'{name} ') + ''.join(others))
             self.change('remove', name)
             self.assertNotIn(own.split()[1], (self.site / 'host0/etc/prod/logins').read_text())
 

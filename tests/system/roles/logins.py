@@ -235,7 +235,8 @@ class Archives(ArchiveTest):
     def test_a_replay_ends_with_its_login(self):
         logins = write_secret(f'{self.scratch}/logins', 'admin secret\nann one\n')
         archive = self.archive('archive', None, '--credentials-file', logins, '--topic', 'quotes')
-        self.start([FULMAR, 'pub', '--dir', self.dir, '--topic', 'quotes'], stdin=subprocess.PIPE)
+        as_admin = ['--credentials-file', write_secret(f'{self.scratch}/admin', 'admin secret\n')]
+        self.start([FULMAR, 'pub', '--dir', self.dir, '--topic', 'quotes', *as_admin], stdin=subprocess.PIPE).send('first\n')
         as_ann = ['--archive', archive.channel, '--credentials-file', write_secret(f'{self.scratch}/ann', 'ann one\n')]
         await_that(lambda: self.lines('list', *as_ann), 'the recording', 10)
         self.start([FULMAR, 'sub', '--dir', self.dir, '--channel', 'aeron:ipc', '--stream', 20000])
@@ -245,7 +246,7 @@ class Archives(ArchiveTest):
             return int(re.search(r'(\d+) +Archive Replay Sessions', run([FULMAR, 'stat', '--dir', self.dir]).stdout)[1])
         await_that(replays, 'the replay', 10)
         write_secret(logins, 'admin secret\n')
-        archive.send_signal(signal.SIGHUP)
+        archive.child.send_signal(signal.SIGHUP)
         await_that(lambda: not replays(), 'the end of the replay', 10)
 
     def test_the_package_opens_no_control_channel(self):

@@ -68,11 +68,14 @@ class OtherUsers(SystemTest):
         directory = pathlib.Path(self.scratch, 'prepared')
         directory.mkdir()
         os.chown(directory, 65534, 65534)
-        for option in '--dir', '--archive-dir', '--mark-file-dir', '--secure-dir':
+        for option in '--dir', '--archive-dir', '--mark-file-dir':
             places = {'--dir': self.top / 'memory', '--archive-dir': self.top / 'data', option: directory}
             refused = run([ARCHIVE, *[word for pair in places.items() for word in pair]])
             self.assertNotEqual(refused.returncode, 0)
             self.assertIn('everybody can replace its files', refused.stderr)
+        refused = run([ARCHIVE, '--dir', self.top / 'memory', '--archive-dir', self.top / 'data',
+                       '--driver', f'secure-dir={directory}'])
+        self.assertIn('and so choose who is trusted', refused.stderr)
         self.assertEqual(list(directory.iterdir()), [])
 
     @unittest.skipUnless(IS_ROOT, 'it needs another user')

@@ -99,8 +99,8 @@ class Limits(LoneMemberTest):
         os.mkfifo(pipe, 0o600)
         for command in ([FULMARD, '--config', pipe], self.member_command(key_file=pipe), [FULMAR, 'status', '--cluster', pipe]):
             self.refused(*command, says='a pipe without a writer')
-        slow = run(['bash', '-c', f'{FULMARD} --config <(sleep 1; echo "mtu = 1024") --print-config'])
-        self.assertRegex(slow.stdout, 'mtu = "?1(024|k)')
+        slow = run(['bash', '-c', f'{FULMARD} --config <(sleep 1; echo "mtu-length = 1024") --print-config'])
+        self.assertRegex(slow.stdout, 'mtu-length = "?1(024|k)')
 
     @probe('a `--config` file')
     def test_config(self):
