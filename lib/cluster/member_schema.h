@@ -11,7 +11,7 @@
 namespace fulmar::cluster {
 
 /// The versions of the protocol between members, one for each release. Each member tells the others which one
-/// it reads (member_auth.h).
+/// it reads (member_auth.h).  NOLINTNEXTLINE(performance-enum-size): it has 16 bits on the wire
 enum class ProtocolVersion : std::uint16_t { kNone = 0, kRelease05 = 10, kRelease06 = 11 };
 /// A member opens no session with an older one.
 inline constexpr ProtocolVersion kOldestProtocol = ProtocolVersion::kRelease05;

@@ -97,6 +97,7 @@ class Gateway::Core {
     /// A gateway that may take its inbox waits this long for the feed, or for half of connect_timeout.
     static constexpr Duration kFeedTimeout = seconds(5);
 
+    // NOLINTNEXTLINE(bugprone-unchecked-optional-access): only an open gateway asks
     [[nodiscard]] bool can_take_inbox() const { return owner_.may_take_inbox && feed_->reads_feed(); }
     /// Ends the gateway with the error of its start, and returns false.
     [[nodiscard]] bool fail_to_resume();
