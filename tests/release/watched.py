@@ -91,8 +91,8 @@ class Watched:
                 'id': number, 'dir': f'{self.scratch}/sequencer{number}',
                 'driver-dir': f'{self.scratch}/sequencer-driver{number}', 'credentials-file': f'{self.scratch}/login',
                 'members': {other: f'127.0.0.1:{port}' for other, port in enumerate(ports)}, **MEMBER})
-            # It begins as the release's clusters did. The release would refuse this setting in its file.
-            members.append(start([NODE, '--config', config], env={'FULMAR_NODE_LEVEL': '1'}))
+            # It begins as the release's clusters did.
+            members.append(start([NODE, '--config', config], env={'FULMAR_NODE_LEVEL': '6'}))
         leader = await_that(lambda: next((member for member in members if 'leads' in member.stdout), None), 'a leader', 30)
         return members, ','.join(f'{number}=127.0.0.1:{port}' for number, port in enumerate(ports)), members.index(leader)
 
@@ -110,7 +110,7 @@ class Watched:
         at = ['--dir', driver, '--members', addresses, '--credentials-file', f'{self.scratch}/login']
         replicas = [start([PEER, 'count', '--replica', name, '--no-check-snapshots', '--snapshots', f'{self.scratch}/{name}',
                            *more, *at])
-                    for name, more in (('a', []), ('b', ['--standby']))]
+                    for name, more in (('a', []), ('b', ['--standby']), ('c', ['--from-start']))]
         for replica in replicas:
             replica.await_line('live at index', 30)
         gateway = run([PEER, 'ask', '--count', 5, *at], 60)

@@ -111,6 +111,8 @@ class Finding(SystemTest):
 
     def test_a_gateway_that_has_gone_back_for_old_causes_outlives_a_purge(self):
         self.members(sequencer={'retention': '0'})
+        # Without its claim, the members could release the log before the second replica has begun.
+        self.start([STATE_PEER, 'replica', 'tally', 0, '--replica', 'b', '--standby', *self.where]).await_line('live', 30)
         self.gateway('--count', 4000, '--length', 1000, '--quiet', 1)
         bookmark = self.gateway('--count', 2)[1]['bookmark']
         # It answers from the first message on, so the gateway goes back to the beginning of the log.
@@ -118,9 +120,9 @@ class Finding(SystemTest):
                     *self.where]).await_line('live', 30)
         gateway = self.start([PEER, 'gateway', *self.where, '--bookmark', bookmark, '--stop-after-skipping', 500])
         self.assertEqual(os.waitid(os.P_PID, gateway.pid, os.WSTOPPED | os.WEXITED | os.WNOWAIT).si_code, os.CLD_STOPPED)
+        self.snapshot()  # A purge ends at a member's snapshot that lies before the application's.
         stored = run([FULMAR, 'sequencer', 'snapshot', '--dir', self.leader.driver_dir])
         self.assertEqual(stored.returncode, 0, stored.output())
-        self.snapshot()
         await_that(lambda: self.leader.status()['log_begin'] > 2 << 20, 'a purge')
         gateway.child.send_signal(signal.SIGCONT)
         self.assertEqual(gateway.wait(), 0, gateway.stderr)
