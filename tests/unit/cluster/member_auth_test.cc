@@ -452,6 +452,7 @@ TEST_CASE(
         two.settle_in(milliseconds(10));  // when the other may ask again
         REQUIRE(two.speak());
     };
+    // NOLINTNEXTLINE(bugprone-unchecked-optional-access): each side has one
     CHECK(two.a.auth->protocol() == ProtocolVersion::kNone);
     for (const auto& [of_a, of_b] : {std::pair{kOldestProtocol, kOwnProtocol}, {kOwnProtocol, kOwnProtocol},
              {kOwnProtocol, kOldestProtocol}, {kLatest, kOwnProtocol}, {kOldestProtocol, kLatest}}) {
@@ -496,13 +497,16 @@ TEST_CASE("member auth: only two members without a key drop the MAC") {
 
 TEST_CASE("member auth: nothing passes to or from a member of an older protocol, until it is upgraded") {
     WithKeys two(1, kOwnProtocol, 1, static_cast<ProtocolVersion>(9));
+    // NOLINTBEGIN(bugprone-unchecked-optional-access): each side has one
     CHECK(two.a.auth->is_other_outdated());
     CHECK_FALSE(two.a.auth->is_open());
+    // NOLINTEND(bugprone-unchecked-optional-access)
     CHECK(two.a.hear(two.b.say("vote")).first == AuthVerdict::kUnknownSession);
     two.b.options.protocol = kOldestProtocol;
     two.b.start(two.now);
     two.settle_in(milliseconds(20));
     CHECK(two.speak());
+    // NOLINTNEXTLINE(bugprone-unchecked-optional-access)
     CHECK_FALSE(two.a.auth->is_other_outdated());
 }
 
