@@ -37,7 +37,7 @@ inline constexpr mode_t kOwnFolderMode = 0770;
 [[nodiscard]] inline Status close_to_others(const std::filesystem::path& folder) {
     struct stat facts {};
     if (::stat(folder.c_str(), &facts) != 0) {
-        return Done{};  // Whoever opens it learns the reason.
+        return Done{};  // The caller's own open reports the error.
     }
     if (facts.st_uid == ::geteuid() && (facts.st_mode & S_ISVTX) == 0 && (facts.st_mode & S_IRWXO) != 0) {
         (void)::chmod(folder.c_str(), facts.st_mode & ~mode_t{S_IFMT | S_IRWXO});

@@ -9,8 +9,8 @@
 
 namespace fulmar::base {
 
-/// Takes the number at the front of `text` out of it. Returns nothing if there is none, or if it does not
-/// fit.
+/// Parses the number at the start of `text`, and removes it from `text`.
+/// Returns nothing if there is no number, or if the number is too large for T.
 template <class T>
 [[nodiscard]] std::optional<T> take_number(std::string_view& text, int base = 10) {
     T number{};

@@ -1,5 +1,5 @@
-/// What our members write into the `detail` of Aeron's SessionEvent for programs to read. Stock clients take
-/// it as plain text.
+/// Our members write these values into the `detail` of Aeron's SessionEvent, and our clients parse them.
+/// Stock clients treat them as plain text.
 /// threads: values.
 #pragma once
 
