@@ -185,7 +185,7 @@ TEST_CASE("published schemas: a bare DOCTYPE and a description of the types are 
 TEST_CASE("hostile text: no DTD, no foreign characters, no bottomless nesting") {
     CHECK(has(xml_error("<!DOCTYPE m [<!ENTITY a 'b'>]><messageSchema/>"), "document type definition"));
     CHECK(has(xml_error("<messageSchema description='\xC0\x80'/>"), "not UTF-8"));
-    CHECK(has(xml_error(std::string("<messageSchema description='a\0b'/>", 35)), "not UTF-8"));
+    CHECK(has(xml_error(std::string("<messageSchema description='a\0b'/>", 35)), "has zero bytes"));
     CHECK(has(xml_error("<messageSchema\n package='&#0;'/>"), "x.xml:2: an invalid character reference"));
     CHECK(has(xml_error("<messageSchema package='&#4294967296;'/>"), "an invalid character reference"));
     CHECK(has(xml_error("<messageSchema package='&#xD800;'/>"), "an invalid character reference"));

@@ -43,10 +43,10 @@ struct Starting {
     }
 
     void run_until(const std::function<bool()>& is_done) {
-        for (const Instant end = stage.now() + seconds(10); !is_done(); stage.run(milliseconds(1))) {
-            (void)start.poll(stage.now());
-            REQUIRE(stage.now() < end);
-        }
+        members.run_until([&](Instant now) {
+            (void)start.poll(now);
+            return is_done();
+        });
     }
     void switch_to_second(ChangeKind kind) {
         registration.rules.apply({kind, 1, 2, 5, 640, 640});
@@ -54,10 +54,8 @@ struct Starting {
         run_until([this] { return start.is_done() || start.is_waiting(); });
     }
 
-    fulmar::sequencer::test::Stage stage;
-    cluster_client::Visitor visitor{
-        *stage.client, {.members = std::string(cluster_client::test::kEndpoints),
-                           .channel = std::string(cluster_client::test::kEgressChannel)}};
+    cluster_client::test::ScriptedVisits members{
+        [](const auto& /*check*/) { return encoded<HistoryChecked>(0, [](auto& /*to*/) {}); }};
     FollowerOptions options;
     SinceFirstVersion application;
     ApplicationHost host;
@@ -65,7 +63,7 @@ struct Starting {
     Registration registration{.application = 1, .active = 1};
     sim::SnapshotShelf::Files files;
     sim::SnapshotShelf shelf{files};
-    ReplicaStart start{{options, host, replica, registration, &shelf, visitor, visitor}};
+    ReplicaStart start{{options, host, replica, registration, &shelf, members.visitor(), members.visitor()}};
 };
 
 /// A replica that takes over, while the leader receives the outgoing snapshot.

@@ -224,7 +224,7 @@ TEST_CASE("replica instructions: an operator hears at once what cannot be done")
     at.ask(ControlVerb::kSnapshot, "engine", "b");
     CHECK(at.answer().find("'engine' has no replica 'b' that writes") == 0);
     at.ask(ControlVerb::kSnapshot, "engine");
-    CHECK(at.answer().find("start it with --snapshots") != std::string::npos);
+    CHECK(at.answer().find("or with --snapshots FOLDER") != std::string::npos);
     at.ask(static_cast<ControlVerb>(9), "engine");
     CHECK(at.answer().find("does not know that command") != std::string::npos);
     CHECK(at.instructed().empty());

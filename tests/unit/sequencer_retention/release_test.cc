@@ -266,12 +266,12 @@ TEST_CASE("retention: a replica that catches up holds its log, but not without p
 }
 
 TEST_CASE("retention: an application that has never registered keeps its log beyond the retention") {
-    RetentionScene at(seconds(1));
+    RetentionScene at(seconds(2));
     at.put(at.log.open("engine", SourceKind::kGroup, 7, "a"));
     at.put(at.log.batch(2, 1, {{"answer"}}));
     std::int64_t claimed = 0;
     SUBCASE("without a snapshot") {
-        at.begin = 0;
+        REQUIRE(at.released() == 0);
     }
     SUBCASE("with one in its folder") {
         claimed = at.end;
@@ -283,7 +283,6 @@ TEST_CASE("retention: an application that has never registered keeps its log bey
         }));
     }
     at.put(at.log.gone(2));
-    claimed = std::max(claimed, at.released());
     at.grow(20);
     at.run(seconds(30));
     CHECK(at.released() <= claimed);

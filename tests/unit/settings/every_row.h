@@ -12,9 +12,9 @@
 namespace fulmar::test {
 
 /// A valid value that is not the default exists among these for every setting of every program.
-inline constexpr std::string_view kValues[] = {"true", "ipc", "false", "1", "7", "33", "4096", "64k", "128k",
-    "2m", "131840", "131200", "30ms", "7s", "yield", "dedicated", "allow", "crc32c", "pwritev", "csv-table",
-    "none", "all", "min", "static", "send", "openssl", "off", "continue", "ms", "0=there:20000",
+inline constexpr std::string_view kValues[] = {"true", "ipc", "false", "1", "6", "7", "33", "4096", "64k",
+    "128k", "2m", "131840", "131200", "30ms", "7s", "yield", "dedicated", "allow", "crc32c", "pwritev",
+    "csv-table", "none", "all", "min", "static", "send", "openssl", "off", "continue", "ms", "0=there:20000",
     "there:20000", "aeron:udp?endpoint=there:8010", "40000-40010", "there", "1.2.3", "gateway"};
 
 inline std::vector<std::string> shown(const config::SettingTable& table) {
