@@ -193,7 +193,7 @@ endforeach
 # These seeds once failed, and may not reach their scenes now. They must still pass.
 foreach profile, seeds : {'transport': ['123', '446', '7700461', '1976823211', '2559304852'], 'archive': ['1976817674'],
     'topics': ['213'], 'container': ['222'],
-    'sequencer': ['953', '173'], 'sequencer-sealed': ['118'], 'together': ['11', '70', '104', '226', '261', '340', '490'],
+    'sequencer': ['953', '173', '208'], 'sequencer-sealed': ['118'], 'together': ['11', '70', '92', '104', '226', '261', '340', '490'],
     'bugs': ['29', '77', '115', '220', '482']}
     foreach seed : seeds
         test('sim @0@ seed @1@'.format(profile, seed), simulate, args: ['--profile', profile, '--seed', seed], suite: 'sim')

@@ -199,13 +199,16 @@ void HistoryOracle::rewind(std::int64_t position) {
     cut_off_ = {former.weights.upper_bound(index()), former.weights.end()};
     is_rewinding_ = false;
     is_branching_ = true;
+    released_beyond_cut_ = 0;
     ++cuts_;
     told_.clear();
     found_.clear();
 }
 
-void HistoryOracle::on_recovered(std::int64_t position) {
+void HistoryOracle::on_recovered(ClusterHost& survivor, std::int64_t position) {
+    const std::int64_t begin = std::min(released(), first_start_of(survivor, INT64_MAX));
     rewind(position);
+    released_beyond_cut_ = begin;
     for (const std::string& name : log_.seen_snapshots) {
         const auto has_it = [&name](const auto& host) {
             return MemberDirectory(host->disk()).file(name).has_value();
@@ -357,18 +360,27 @@ void HistoryOracle::check_disks() {
     }
 }
 
+std::int64_t HistoryOracle::released() const {
+    return std::max(claims().released().position, released_beyond_cut_);
+}
+
+std::int64_t HistoryOracle::first_start_of(ClusterHost& host, std::int64_t durable) {
+    MemberDirectory directory(host.disk());
+    const auto if_held = [&](std::int64_t position) {
+        return position >= durable || directory.has_frame(position) ? position : INT64_MAX;
+    };
+    std::int64_t first = if_held(0);
+    for (const port::DirectoryEntry& entry : host.disk().list()) {
+        const auto position = cluster::snapshot_position(entry.name);
+        first = position && *position < first ? std::min(first, if_held(*position)) : first;
+    }
+    return first;
+}
+
 /// A voter can rebuild its state at or before the released place, and has the log from there.
 void HistoryOracle::check_log_of(ClusterHost& host) {
-    MemberDirectory directory(host.disk());
-    const std::int64_t released = claims().released().position;
-    const std::int64_t durable = host.member()->consensus().durable();
-    const auto has_log_from = [&](std::int64_t position) {
-        return position <= released && (position >= durable || directory.has_frame(position));
-    };
-    const auto is_start = [&](const port::DirectoryEntry& entry) {
-        return has_log_from(cluster::snapshot_position(entry.name).value_or(INT64_MAX));
-    };
-    if (!has_log_from(0) && std::ranges::none_of(host.disk().list(), is_start)) {
+    const std::int64_t released = this->released();
+    if (first_start_of(host, host.member()->consensus().durable()) > released) {
         std::string files;
         for (const port::DirectoryEntry& entry : host.disk().list()) {
             files += " " + entry.name;
@@ -468,7 +480,10 @@ void HistoryOracle::judge_found(std::uint64_t wanted, const sequencer::Place& pl
 void HistoryOracle::on_gone(std::uint64_t wanted) {
     count(HistoryCount::kGone);
     follow();
-    if (wanted > claims().released().index) {
+    const auto kept = std::ranges::partition_point(
+        log_.entries, [this](const Entry& each) { return each.message.end <= released_beyond_cut_; });
+    if (wanted >
+        std::max(claims().released().index, kept == log_.entries.begin() ? 0 : std::prev(kept)->index)) {
         verdict_.fail("index " + std::to_string(wanted) +
                       " is said to be gone, and the log is released up to index " +
                       std::to_string(claims().released().index));

@@ -112,7 +112,7 @@ class HistoryOracle {
     [[nodiscard]] bool is_member(raft::MemberId host) const { return !outside_.contains(host); }
 
     /// The members are down. The next history shares the log up to `position`, and may share more.
-    void on_recovered(std::int64_t position);
+    void on_recovered(ClusterHost& survivor, std::int64_t position);
     /// Precedes on_recovered() if the other members are kept or given up, and not replaced. `survivor` is the
     /// only member then, and its log ends at `position`.
     void on_taken_over(raft::MemberId survivor, std::int64_t position);
@@ -196,6 +196,9 @@ class HistoryOracle {
     void check_new_snapshots();
     /// Returns the content if a disk has it. It fails if some quorum lacks it.
     std::optional<std::vector<std::byte>> check_holders(const sequencer::KeptSnapshot& snapshot);
+    [[nodiscard]] std::int64_t released() const;
+    /// Returns the first position from which the member can rebuild its state, or INT64_MAX.
+    [[nodiscard]] static std::int64_t first_start_of(ClusterHost& host, std::int64_t durable);
     void check_log_of(ClusterHost& host);
     /// Returns what is wrong with a state that has handled all inputs up to `index`, or nothing.
     [[nodiscard]] std::string fault_of(
@@ -223,6 +226,8 @@ class HistoryOracle {
     std::set<raft::MemberId> outside_;
     std::int64_t taken_over_at_ = -1;
     std::set<std::string> lost_with_disks_;  // snapshots that had not reached the survivor of a recovery
+    /// A survivor that was catching up has begun where the log was released by an entry that it never got.
+    std::int64_t released_beyond_cut_ = 0;
     int cuts_ = 0;
     std::map<std::uint64_t, std::uint64_t> cut_off_;  // the weights of the messages that the last cut took
     std::deque<Told> told_;

@@ -202,7 +202,7 @@ void HistoryWorld::recover() {
 void HistoryWorld::recover_from(
     ClusterHost& survivor, std::int64_t shared, std::span<const raft::MemberId> kept) {
     if (branch_log(survivor, kept)) {
-        oracle_.on_recovered(shared);
+        oracle_.on_recovered(survivor, shared);
         await_new_history(cluster::BranchCause::kRecovered);
     }
 }

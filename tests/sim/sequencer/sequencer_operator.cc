@@ -30,6 +30,13 @@ OperatorLife::OperatorLife(Client& client, const SequencerOptions& options, std:
     connector ? void(connector_ = std::move(*connector)) : void(end_ = connector.error().message);
 }
 
+void OperatorLife::stop() {
+    const bool are_builds_alike = oracle_.options().differs_from == 0 && !oracle_.options().switches;
+    if (!std::exchange(is_stopping_, true) && are_builds_alike && draws_.chance(0.3)) {
+        last_snapshot_ = Last::kWanted;
+    }
+}
+
 int OperatorLife::poll(Instant now) {
     if (session_ == nullptr) {
         auto session = connector_->poll();
@@ -63,6 +70,7 @@ int OperatorLife::poll(Instant now) {
 void OperatorLife::begin(Instant now) {
     next_ = now + milliseconds(draws_.between(5, 60));
     sequencer::ControlCommand command{.name = "engine"};
+    last_snapshot_ = last_snapshot_ == Last::kWanted ? Last::kAsked : Last::kNone;
     if (oracle_.is_held() && (is_stopping_ || draws_.chance(0.3))) {
         command.verb = ControlVerb::kContinue;
     } else if (const std::uint64_t poison = oracle_.versions().poison(); poison != 0) {
@@ -72,14 +80,15 @@ void OperatorLife::begin(Instant now) {
         const bool cancels = oracle_.versions().is_handing_over() && draws_.chance(0.5);
         command.verb = cancels ? ControlVerb::kCancelSwitch : ControlVerb::kSwitch;
         command.version = oracle_.versions().active() == 1 ? 2 : 1;
-    } else if (!is_stopping_) {
-        command.verb = draws_.chance(0.5) ? ControlVerb::kPromote : ControlVerb::kSnapshot;
+    } else if (!is_stopping_ || awaits_snapshot()) {
+        command.verb = !is_stopping_ && draws_.chance(0.5) ? ControlVerb::kPromote : ControlVerb::kSnapshot;
         command.replica = draws_.chance(0.3) ? "" : replicas_[draws_.below(replicas_.size())];
     } else {
         return;
     }
     command_ = {command, oracle_.committed()};
     timeout_ns_ = milliseconds(draws_.between(20, command.verb == ControlVerb::kSwitch ? 600 : 200)).ns;
+    timeout_ns_ = awaits_snapshot() ? seconds(3).ns : timeout_ns_;
     give_up_at_ = now + nanoseconds(timeout_ns_) + kControlAnswerTimeout;
     ++number_;
     oracle_.note("the operator gives command " + std::to_string(static_cast<int>(command.verb)) + " to '" +

@@ -29,9 +29,13 @@ class OperatorLife final : public SimProcess::Life, private cluster_client::Comp
 
     int poll(Instant now) override;
     [[nodiscard]] std::string end() const override { return end_; }
-    void stop() override { is_stopping_ = true; }
+    void stop() override;
+    /// Most worlds end before a leader has heard from all replicas, so some wait for a last snapshot.
+    [[nodiscard]] bool awaits_snapshot() const { return last_snapshot_ != Last::kNone; }
 
   private:
+    enum class Last : std::uint8_t { kNone, kWanted, kAsked };
+
     // ---- Companion
     [[nodiscard]] std::uint16_t schema_id() const override { return sequencer::SequencerSchema::kId; }
     void on_message(std::span<const std::byte> message) override;
@@ -47,6 +51,7 @@ class OperatorLife final : public SimProcess::Life, private cluster_client::Comp
     std::unique_ptr<cluster_client::Connector> connector_;
     std::unique_ptr<cluster_client::Session> session_;
     bool is_stopping_ = false;
+    Last last_snapshot_ = Last::kNone;
     bool is_asking_ = false;
     bool is_sent_ = false;
     Instant next_{};

@@ -273,7 +273,8 @@ void SequencerOracle::judge(
     ++counts_.hashes;
     const auto [index, hash, version, is_running, is_named] = sequencer::state_of(event, entry);
     if (options_.differs_from == 0 &&
-        hashes_.try_emplace({event.get<"source">(), index, is_running}, hash).first->second != hash) {
+        hashes_.try_emplace({event.get<"source">(), index, version, is_running}, hash).first->second !=
+            hash) {
         fail("replicas of source " + std::to_string(event.get<"source">()) +
              " have other states behind index " + std::to_string(index));
     }

@@ -199,10 +199,11 @@ class SequencerOracle {
     std::int64_t time_ns_ = 0;
     std::vector<Source> sources_;          // by id, from 1 on
     std::vector<std::uint64_t> messages_;  // digests by index, 0: nobody was told it
-    std::map<std::uint64_t, std::pair<std::uint64_t, std::string>> states_;      // by index
-    std::map<std::tuple<SourceId, std::uint64_t, bool>, std::uint64_t> hashes_;  // by index and kind
-    std::map<Tenure, std::vector<std::uint64_t>> sent_;                          // digests of bytes
-    std::map<Tenure, std::vector<std::int64_t>> sent_ns_;                        // the true times of those
+    std::map<std::uint64_t, std::pair<std::uint64_t, std::string>> states_;  // by index
+    /// The keys are the index, the version and the kind. A version may go on for a while after its hand-over.
+    std::map<std::tuple<SourceId, std::uint64_t, std::uint32_t, bool>, std::uint64_t> hashes_;
+    std::map<Tenure, std::vector<std::uint64_t>> sent_;    // digests of bytes
+    std::map<Tenure, std::vector<std::int64_t>> sent_ns_;  // the true times of those
     std::map<Tenure, std::uint64_t> sequenced_;
     std::map<std::uint64_t, bool> inputs_;  // by index: is it answered
     std::deque<Forgotten> forgotten_;

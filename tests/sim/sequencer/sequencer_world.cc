@@ -500,8 +500,10 @@ std::string SequencerWorkload::missing(const Participant& participant) const {
     if (const auto* careless = dynamic_cast<const CarelessLife*>(life)) {
         return careless->is_done() ? "" : "its last batch is not in the order";
     }
-    if (dynamic_cast<const OperatorLife*>(life) != nullptr) {
-        return oracle_->is_held() ? "the application waits for its word" : "";
+    if (const auto* commander = dynamic_cast<const OperatorLife*>(life)) {
+        return oracle_->is_held()             ? "the application waits for its word"
+               : commander->awaits_snapshot() ? "its last snapshot has no answer"
+                                              : "";
     }
     const auto* replica = dynamic_cast<const ReplicaLife*>(life);
     return replica->index() == oracle_->index() ? ""

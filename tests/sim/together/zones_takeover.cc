@@ -100,7 +100,7 @@ void ZonesWorld::recover_zone(
     }
     voters_position_ = 0;
     if (branch_log(*log.host, kept)) {
-        oracle_.on_recovered(log.committed);
+        oracle_.on_recovered(*log.host, log.committed);
     }
 }
 
