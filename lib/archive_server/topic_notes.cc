@@ -2,7 +2,11 @@
 
 #include <algorithm>
 #include <iomanip>
+#include <ranges>
+#include <spanstream>
 #include <sstream>
+#include <tuple>
+#include <utility>
 
 #include "archive/catalog_file.h"
 #include "archive/checksum.h"
@@ -15,19 +19,86 @@ constexpr std::string_view kNotesHead = "fulmar-topics 1\n";
 constexpr std::string_view kNotesHead2 = "fulmar-topics 2\n";
 constexpr std::string_view kNotesHead3 = "fulmar-topics 3\n";
 
+constexpr std::string_view kSumWord = "crc32c";
+
 std::string last_line_for(std::string_view lines) {
-    return "crc32c " + std::to_string(crc32c(std::as_bytes(std::span(lines)))) + "\n";
+    return std::string(kSumWord) + ' ' + std::to_string(crc32c(std::as_bytes(std::span(lines)))) + "\n";
 }
 
-bool read_run(std::istream& in, TopicNote& topic) {
+/// Returns the numbers of a run's line, without its own and its state.
+auto numbers_of(auto& run) {
+    return std::tie(run.recording_id, run.began_ms, run.session_id, run.initial_term_id, run.image_id,
+        run.earlier, run.entry, run.join, run.end, run.latest_ms);
+}
+
+bool is_stored_alike(const TopicRun& a, const TopicRun& b) {
+    return numbers_of(a) == numbers_of(b) && a.state == b.state && a.gaps == b.gaps &&
+           a.last_gap == b.last_gap;
+}
+
+void write_topic(std::ostream& out, const std::string& name, const TopicNote& topic) {
+    out << "topic " << name << ' ' << topic.id << ' ' << topic.own_stream_id << ' ' << topic.run_count
+        << (topic.has_had_plain ? "\nplain\n" : "\n");
+}
+
+void write_run(std::ostream& out, std::int64_t number, const TopicRun& run) {
+    out << "run " << number;
+    std::apply([&out](auto... each) { ((out << ' ' << each), ...); }, numbers_of(run));
+    out << ' ' << static_cast<int>(run.state) << '\n';
+    if (run.gaps > 0) {
+        out << "gaps " << run.gaps << ' ' << run.last_gap << '\n';
+    }
+}
+
+/// Only a change may name a run that is known. Returns null for a wrong line.
+TopicRun* read_run(std::istream& in, TopicNote& topic, bool is_change) {
     std::int64_t number = 0;
     TopicRun run;
     int state = 0;
-    in >> number >> run.recording_id >> run.began_ms >> run.session_id >> run.initial_term_id >>
-        run.image_id >> run.earlier >> run.entry >> run.join >> run.end >> run.latest_ms >> state;
+    std::apply([&](auto&... each) { ((in >> number) >> ... >> each) >> state; }, numbers_of(run));
     run.state = static_cast<RunState>(state);
-    return number >= 0 && number < topic.run_count && run.join >= 0 && run.end >= run.join &&
-           topic.runs.emplace(number, run).second;
+    const auto [entry, is_new] = topic.runs.insert_or_assign(number, run);
+    const bool is_sound = number >= 0 && number < topic.run_count && run.join >= 0 && run.end >= run.join;
+    return is_sound && (is_new || is_change) ? &entry->second : nullptr;
+}
+
+/// Reads the lines of `text` after `skipped` bytes, up to their sum. Returns the length with that sum, or 0.
+std::size_t read_lines(std::string_view text, std::size_t skipped, Notes& notes) {
+    std::ispanstream in(text.substr(skipped));
+    in.imbue(std::locale::classic());
+    TopicNote* topic = nullptr;
+    TopicRun* run = nullptr;
+    for (std::string word; in >> word && !in.eof();) {
+        if (word == kSumWord) {
+            const std::size_t length = skipped + static_cast<std::size_t>(in.tellg()) - word.size();
+            const std::string sum = last_line_for(text.substr(0, length));
+            return text.substr(length).starts_with(sum) ? length + sum.size() : 0;
+        }
+        if (word == "detached") {
+            StreamNote& stream = notes.detached.emplace_back();
+            int source = 0;
+            in >> std::quoted(stream.channel) >> stream.stream_id >> source >> std::quoted(stream.sender);
+            stream.source = static_cast<SourceLocation>(source);
+        } else if (word == "topic" && in >> word) {
+            topic = &notes.topics[word];
+            run = nullptr;
+            in >> topic->id >> topic->own_stream_id >> topic->run_count;
+            if (!topic->runs.empty() && topic->runs.rbegin()->first >= topic->run_count) {
+                return 0;
+            }
+        } else if (word == "plain" && topic != nullptr) {
+            topic->has_had_plain = true;
+        } else if (word == "gaps" && run != nullptr) {
+            in >> run->gaps >> run->last_gap;
+            run->gaps = std::clamp<std::int64_t>(run->gaps, 0, INT32_MAX);
+        } else {
+            run = word == "run" && topic != nullptr ? read_run(in, *topic, skipped == 0) : nullptr;
+            if (run == nullptr) {
+                return 0;
+            }
+        }
+    }
+    return 0;
 }
 
 }  // namespace
@@ -52,52 +123,63 @@ std::string Notes::text() const {
             << static_cast<int>(stream.source) << ' ' << std::quoted(stream.sender) << '\n';
     }
     for (const auto& [name, topic] : topics) {
-        out << "topic " << name << ' ' << topic.id << ' ' << topic.own_stream_id << ' ' << topic.run_count
-            << (topic.has_had_plain ? "\nplain\n" : "\n");
+        write_topic(out, name, topic);
         for (const auto& [number, run] : topic.runs) {
-            out << "run " << number << ' ' << run.recording_id << ' ' << run.began_ms << ' ' << run.session_id
-                << ' ' << run.initial_term_id << ' ' << run.image_id << ' ' << run.earlier << ' ' << run.entry
-                << ' ' << run.join << ' ' << run.end << ' ' << run.latest_ms << ' '
-                << static_cast<int>(run.state) << '\n';
-            if (run.gaps > 0) {
-                out << "gaps " << run.gaps << ' ' << run.last_gap << '\n';
-            }
+            write_run(out, number, run);
         }
     }
     return out.str() + last_line_for(out.view());
 }
 
-std::optional<Notes> Notes::parse(std::string_view text) {
-    const std::string_view lines = text.substr(0, text.rfind("crc32c "));
-    if (!(lines.starts_with(kNotesHead) || lines.starts_with(kNotesHead2) ||
-            lines.starts_with(kNotesHead3)) ||
-        text.substr(lines.size()) != last_line_for(lines)) {
+std::optional<std::string> Notes::change_from(Notes& stored) const {
+    if (detached != stored.detached ||
+        !std::ranges::equal(std::views::keys(topics), std::views::keys(stored.topics))) {
         return std::nullopt;
     }
-    std::istringstream in{std::string(lines.substr(kNotesHead.size()))};
-    in.imbue(std::locale::classic());
-    Notes notes;
-    TopicNote* topic = nullptr;
-    for (std::string word; in >> word;) {
-        if (word == "detached") {
-            StreamNote& stream = notes.detached.emplace_back();
-            int source = 0;
-            in >> std::quoted(stream.channel) >> stream.stream_id >> source >> std::quoted(stream.sender);
-            stream.source = static_cast<SourceLocation>(source);
-        } else if (word == "topic" && in >> word) {
-            topic = &notes.topics[word];
-            in >> topic->id >> topic->own_stream_id >> topic->run_count;
-        } else if (word == "plain" && topic != nullptr) {
-            topic->has_had_plain = true;
-        } else if (word == "gaps" && topic != nullptr && !topic->runs.empty()) {
-            TopicRun& run = topic->runs.rbegin()->second;
-            in >> run.gaps >> run.last_gap;
-            run.gaps = std::clamp<std::int64_t>(run.gaps, 0, INT32_MAX);
-        } else if (word != "run" || topic == nullptr || !read_run(in, *topic)) {
-            return std::nullopt;
+    std::ostringstream out;
+    out.imbue(std::locale::classic());
+    for (auto&& [entry, old] : std::views::zip(topics, std::views::values(stored.topics))) {
+        const auto& [name, topic] = entry;
+        bool is_named = old.run_count != topic.run_count || old.has_had_plain != topic.has_had_plain;
+        if (is_named) {
+            write_topic(out, name, topic);
+            old.run_count = topic.run_count;
+            old.has_had_plain = topic.has_had_plain;
+        }
+        auto known = old.runs.begin();
+        for (const auto& [number, run] : topic.runs) {
+            known = std::ranges::find_if(
+                known, old.runs.end(), [&](const auto& each) { return each.first >= number; });
+            if (known != old.runs.end() && known->first == number && is_stored_alike(known->second, run)) {
+                continue;
+            }
+            if (!std::exchange(is_named, true)) {
+                write_topic(out, name, topic);
+            }
+            write_run(out, number, run);
+            known = old.runs.insert_or_assign(known, number, run);
         }
     }
-    return in.eof() ? std::optional(std::move(notes)) : std::nullopt;
+    return out.view().empty() ? "" : out.str() + last_line_for(out.view());
+}
+
+std::optional<Notes> Notes::parse(std::string_view text) {
+    Notes notes;
+    const bool has_head =
+        text.starts_with(kNotesHead) || text.starts_with(kNotesHead2) || text.starts_with(kNotesHead3);
+    for (std::size_t length = has_head ? read_lines(text, kNotesHead.size(), notes) : 0; length > 0;) {
+        text.remove_prefix(length);
+        // A change has no quoted text, so its end can be found before it is read.
+        const std::string_view lines = text.substr(0, text.find("\n" + std::string(kSumWord) + ' ') + 1);
+        if (lines.empty() || !text.substr(lines.size()).starts_with(last_line_for(lines))) {
+            // Only the last change can be torn, since each is synced before the next is written.
+            const std::size_t end = lines.empty() ? std::string_view::npos : text.find('\n', lines.size());
+            return end == std::string_view::npos || end + 1 == text.size() ? std::optional(std::move(notes))
+                                                                           : std::nullopt;
+        }
+        length = read_lines(text, 0, notes);
+    }
+    return std::nullopt;
 }
 
 class NotesFile::Reading final : public FileReader<NoSum> {
@@ -113,25 +195,49 @@ class NotesFile::Reading final : public FileReader<NoSum> {
     }
 };
 
-/// Replaces the file, and closes it.
+/// Replaces the file if the offset is 0, and otherwise appends to it. It leaves the file closed.
 class NotesFile::Writing final : public StorageTask {
   public:
-    Writing(StorageHub& hub, std::string text)
+    Writing(StorageHub& hub, std::string text, std::size_t offset)
         : StorageTask(hub),
           text_(std::move(text)),
+          offset_(offset),
           replacement_(hub, kTopicsFileName, std::as_bytes(std::span(text_))) {}
 
   private:
+    using Op = port::StorageRequest::Op;
+
     void step() override {
+        if (offset_ > 0) {
+            return text_.empty() ? finish() : ask({.op = Op::kOpen, .name = kTopicsFileName});
+        }
         replacement_.poll();
         if (replacement_.is_done()) {
             replacement_.error() ? fail(*replacement_.error())
-                                 : ask({.op = port::StorageRequest::Op::kClose, .file = replacement_.file()});
+                                 : ask({.op = Op::kClose, .file = replacement_.file()});
         }
     }
-    void on_answer(port::StorageCompletion& /*completion*/) override { finish(); }
+    void on_answer(port::StorageCompletion& completion) override {
+        if (completion.op == Op::kClose) {
+            finish();
+        } else if (!completion.ok()) {
+            fail(storage_error(completion, std::string("cannot append to ") + kTopicsFileName));
+        } else if (completion.op != Op::kOpen) {
+            ask({.op = completion.op == Op::kWrite ? Op::kSync : Op::kClose, .file = completion.file});
+        } else if (completion.value != offset_) {
+            fail({ErrorCode::kGeneric,
+                std::string(kTopicsFileName) +
+                    " was changed by another program, and is written again: stop the archive before you replace it"});
+        } else {
+            ask({.op = Op::kWrite,
+                .file = completion.file,
+                .offset = offset_,
+                .data = std::as_bytes(std::span(text_))});
+        }
+    }
 
     const std::string text_;
+    const std::size_t offset_;
     FileReplacement replacement_;
 };
 
@@ -158,9 +264,27 @@ Result<int> NotesFile::poll_reading() {
                     "remove it to begin all topics again, which keeps their recordings");
         }
         notes_ = *std::move(parsed);
+        // Changes that a crash has left go with the next write, or at close().
+        length_ = notes_.text().size() == bytes.size() ? 0 : bytes.size();
     }
     reading_.reset();
     return 1;
+}
+
+void NotesFile::begin_writing() {
+    constexpr std::size_t kAppendsFrom = 4096;
+    const bool may_append =
+        whole_length_ >= kAppendsFrom && length_ < 2 * whole_length_ && !failure_ && !is_closing_;
+    std::optional<std::string> text = may_append ? notes_.change_from(stored_) : std::nullopt;
+    if (!text) {
+        text = notes_.text();
+        stored_ = notes_;
+        whole_length_ = text->size();
+        length_ = 0;
+    }
+    const std::size_t offset = std::exchange(length_, length_ + text->size());
+    under_way_ = wanted_;
+    writing_ = std::make_unique<Writing>(context_.storage, *std::move(text), offset);
 }
 
 Result<int> NotesFile::poll() {
@@ -172,8 +296,7 @@ Result<int> NotesFile::poll() {
         if (saved_ == wanted_ || context_.now < next_try_) {
             return 0;
         }
-        under_way_ = wanted_;
-        writing_ = std::make_unique<Writing>(context_.storage, notes_.text());
+        begin_writing();
     }
     writing_->poll();
     if (!writing_->is_done()) {

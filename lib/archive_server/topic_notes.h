@@ -1,8 +1,11 @@
 /// The file `archive.topics`: which recordings are a topic's runs, and which streams are to stay recorded.
 ///
-/// Shapes: lines of text, the last with the CRC-32C of the others. The file is replaced whole. It has the
-/// version 2 once a topic has had a plain publisher, which adds the line `plain` and runs without a
-/// recording. It has the version 3 once a raw run has had a loss, which adds the line `gaps` after that run.
+/// Shapes: lines of text, the last with the CRC-32C of the others. The file has the version 2 once a topic
+/// has had a plain publisher, which adds the line `plain` and runs without a recording. It has the version 3
+/// once a raw run has had a loss, which adds the line `gaps` after that run.
+///
+/// A short file is replaced whole. A long one gets changes appended, each with the lines of its topics and
+/// runs and a CRC of its own. It is replaced when it has doubled, after a failure, and at the archive's end.
 /// threads: the conductor's.
 #pragma once
 
@@ -81,6 +84,10 @@ struct Notes {
     std::list<StreamNote> detached;
 
     [[nodiscard]] std::string text() const;
+    /// Returns the text that is appended for the difference to `stored`, and updates that. Forgotten runs
+    /// stay in it. Returns nothing if the difference needs a whole file.
+    [[nodiscard]] std::optional<std::string> change_from(Notes& stored) const;
+    /// It ignores a last change that is not whole.
     [[nodiscard]] static std::optional<Notes> parse(std::string_view text);
 };
 
@@ -98,6 +105,11 @@ class NotesFile {
 
     /// Has the notes written. After a failure, that is tried again until it works.
     Ticket save() { return ++wanted_; }
+    /// Leaves the file without appended changes, so that 0.5.0 reads it.
+    void close() {
+        is_closing_ = true;
+        wanted_ += length_ > whole_length_ ? 1 : 0;
+    }
     [[nodiscard]] bool is_saved(Ticket ticket) const { return ticket <= saved_; }
     [[nodiscard]] const std::optional<Error>& failure() const { return failure_; }
     [[nodiscard]] bool is_idle() const {
@@ -109,9 +121,14 @@ class NotesFile {
     class Writing;
 
     [[nodiscard]] Result<int> poll_reading();
+    void begin_writing();
 
     ServerContext& context_;
     Notes notes_;
+    Notes stored_;
+    std::size_t whole_length_ = 0;  // of the file when this process last replaced it
+    std::size_t length_ = 0;
+    bool is_closing_ = false;
     std::unique_ptr<Reading> reading_;
     std::unique_ptr<Writing> writing_;
     Ticket wanted_ = 0;

@@ -6,6 +6,7 @@
 #include <map>
 #include <span>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "archive_server/topic.h"
@@ -27,7 +28,11 @@ class Topics {
     /// Clients may ask. Each topic has a durable id, unless the disk has refused that.
     [[nodiscard]] bool is_ready() const { return is_ready_; }
     /// Nothing subscribes or is deleted any more.
-    void close() { is_closing_ = true; }
+    void close() {
+        if (!std::exchange(is_closing_, true)) {
+            file_.close();
+        }
+    }
     [[nodiscard]] bool is_idle() const;
 
     /// Topics are never removed.

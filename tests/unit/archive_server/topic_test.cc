@@ -5,6 +5,7 @@
 
 #include "archive_client/topic_reading.h"
 #include "archive_client/topic_writing.h"
+#include "archive_server/topic_notes.h"
 #include "server_rig.h"
 
 namespace fulmar::archive_server::test {
@@ -100,6 +101,46 @@ class TopicRig : public Rig {
 };
 
 }  // namespace
+
+TEST_CASE("topic: a long list of runs gets changes appended, and is whole again after a crash or an end") {
+    TopicRig rig;
+    const auto list = [&rig] {
+        const auto bytes = rig.back_up().at(archive::kTopicsFileName);
+        return std::string(reinterpret_cast<const char*>(bytes.data()), bytes.size());
+    };
+    const auto is_whole = [](const std::string& text) {
+        return archive::Notes::parse(text).value().text() == text;
+    };
+    Lines sent;
+    std::string before;
+    for (int appended = 0; appended < 5; appended = list().starts_with(before) ? appended + 1 : 0) {
+        REQUIRE(sent.size() < 200);
+        before = list();
+        rig.write(sent.emplace_back(std::to_string(sent.size())));
+        rig.run(milliseconds(100));
+    }
+    const std::string text = list();
+    CHECK(text.size() - before.size() < 400);
+    CHECK(!is_whole(text));
+    for (std::size_t length = before.size(); length <= text.size(); ++length) {
+        const auto runs = archive::Notes::parse(text.substr(0, length)).value().topics.at("t").runs.size();
+        CHECK((runs == sent.size() || (runs == sent.size() - 1 && length < text.size())));
+    }
+    std::string damaged = text;
+    damaged[before.rfind("run ") + 4] ^= 1;
+    CHECK(!archive::Notes::parse(damaged));
+
+    TopicRig::Files crashed = rig.back_up();
+    rig.stop();
+    CHECK(is_whole(list()));
+    std::ranges::copy(std::as_bytes(std::span(std::string_view("topic t 1"))),
+        std::back_inserter(crashed.at(archive::kTopicsFileName)));
+    rig.restore(crashed);
+    rig.start();
+    CHECK(rig.read() == sent);
+    rig.stop();
+    CHECK(is_whole(list()));
+}
 
 TEST_CASE("topic: writers that take turns with a flush are read in that order, whatever the clock does") {
     TopicRig rig;
