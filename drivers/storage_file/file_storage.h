@@ -2,12 +2,18 @@
 ///
 /// The thread takes all that has gathered as one batch, see Writer. A failed sync sticks: each later sync of
 /// that file fails as well, whichever handle asks.
+///
+/// A commit is a batch of writes with one sync. If the owner defers waking, a second thread takes it, waits
+/// in the sync itself, and wakes the owner once. The first thread serves other requests meanwhile.
 /// threads: one submits and polls; describe from any.
 #pragma once
 
 #include <atomic>
 #include <cstddef>
 #include <memory>
+#include <mutex>
+#include <semaphore.h>
+#include <span>
 #include <string>
 #include <thread>
 #include <utility>
@@ -55,8 +61,8 @@ class FileStorage final : public port::Storage {
     [[nodiscard]] bool submit(port::StorageRequest& request) override;
     int poll(std::vector<port::StorageCompletion>& completions, int limit) override;
     void flush() {
-        if (std::exchange(owes_waking_, false)) {
-            waker_.wake();
+        if (unflushed_ != Batch::kEmpty) {
+            wake_thread();
         }
     }
     [[nodiscard]] std::size_t under_way() const override { return slots_.size() - free_.size(); }
@@ -65,6 +71,8 @@ class FileStorage final : public port::Storage {
     [[nodiscard]] const std::string& describe() const { return description_; }
 
   private:
+    enum class Batch : std::uint8_t { kEmpty, kWrites, kCommit, kOther };
+
     /// Each job that ends wakes the thread.
     class WakingWorkers final : public port::Workers {
       public:
@@ -78,12 +86,16 @@ class FileStorage final : public port::Storage {
 
     FileStorage(const Options& options, Directory directory, std::unique_ptr<IoEngine> engine);
     [[nodiscard]] std::unique_ptr<IoEngine> watched(std::unique_ptr<IoEngine> engine);
+    void end_threads();
+    void wake_thread();
+    [[nodiscard]] std::span<StorageSlot* const> take_batch();
     void run();
+    void run_commits();
 
     const config::IdleStrategy idle_;
     const Duration park_max_;
     const bool defers_waking_;
-    bool owes_waking_ = false;
+    Batch unflushed_ = Batch::kEmpty;
     Waker owner_;
     Waiter waiter_;  // the thread's
     Waker waker_ = waiter_.waker();
@@ -93,9 +105,14 @@ class FileStorage final : public port::Storage {
     SlotRing submitted_;
     SlotRing finished_;
     WakingWorkers workers_{waker_};
+    std::mutex writing_;  // It guards the next two, and the threads' ends of both rings.
+    std::vector<StorageSlot*> batch_;
     Writer writer_;
     std::atomic<bool> stop_{false};
+    std::atomic<bool> is_committing_{false};
+    sem_t commits_{};  // A semaphore of the standard library would yield the core before it sleeps.
     std::thread thread_;
+    std::thread commit_thread_;
 };
 
 }  // namespace fulmar::drivers

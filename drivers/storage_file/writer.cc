@@ -70,6 +70,13 @@ void Writer::carry_out(std::span<StorageSlot* const> batch) {
     touched_.clear();
 }
 
+IoJob* Writer::carry_out_until_sync(std::span<StorageSlot* const> batch) {
+    keeps_sync_ = true;
+    carry_out(batch);
+    keeps_sync_ = false;
+    return std::exchange(kept_sync_, nullptr);
+}
+
 int Writer::poll() {
     const int names = serve_names();
     begin_sync(directory_sync_);
@@ -219,7 +226,11 @@ void Writer::begin_sync(Sync& sync) {
     sync.served = std::exchange(sync.asking, {});
     sync.is_under_way = true;
     ++syncs_under_way_;
-    engine_->begin(sync.job);
+    if (std::exchange(keeps_sync_, false)) {
+        kept_sync_ = &sync.job;
+    } else {
+        engine_->begin(sync.job);
+    }
 }
 
 bool Writer::is_unknown(const IoJob& sync) const {

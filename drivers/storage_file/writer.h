@@ -4,7 +4,7 @@
 /// a file as one; then one sync is begun for each file that asked, however often it did; then what is to be
 /// closed. A sync waits for the device while further batches are carried out, one at a time for a file: who
 /// asks meanwhile gets the next one, so that the slower the disk, the more goes into one sync.
-/// threads: one owner. Reads, writes and syncs take no memory.
+/// threads: one at a time. Reads, writes and syncs take no memory.
 #pragma once
 
 #include <cstddef>
@@ -36,6 +36,10 @@ class Writer final : private IoSink {
     Writer& operator=(const Writer&) = delete;
 
     void carry_out(std::span<StorageSlot* const> batch);
+    /// Like carry_out(), but returns the first sync instead of beginning it, or null. The caller makes that
+    /// call, and passes its result to end_sync(). Other batches may be carried out meanwhile.
+    [[nodiscard]] IoJob* carry_out_until_sync(std::span<StorageSlot* const> batch);
+    void end_sync(IoJob& job, std::int64_t result) { on_done(job, result); }
     /// Goes on where a sync or a worker has finished. Returns work done.
     int poll();
     /// Until a sync is done, or for `patience`.
@@ -96,6 +100,8 @@ class Writer final : private IoSink {
     std::uint32_t last_handle_ = 0;
     Sync directory_sync_;
     std::size_t syncs_under_way_ = 0;
+    bool keeps_sync_ = false;  // for the caller of carry_out_until_sync()
+    IoJob* kept_sync_ = nullptr;
     /// A sync of these failed: what the disk has of them is unknown, whatever the next sync would say.
     std::set<std::uint64_t> unknown_inodes_;
     bool directory_unknown_ = false;

@@ -1,3 +1,4 @@
+#include <array>
 #include <filesystem>
 #include <fstream>
 #include <memory>
@@ -90,4 +91,44 @@ TEST_CASE("storage_file: what was submitted is carried out before it ends") {
         }
         CHECK(std::filesystem::file_size(directory.path() + "/" + name) == 8 << 16);
     }
+}
+
+TEST_CASE("storage_file: commits and other requests complete, each sync after its writes, until the end") {
+    const test::TemporaryDirectory directory;
+    auto storage = FileStorage::create({.directory = directory.path(), .defers_waking = true}).value();
+    const auto ring = run(*storage, {.op = Op::kCreate, .length = 4096, .name = "ring"}).file;
+    const auto other = run(*storage, {.op = Op::kCreate, .length = 4096, .name = "other"}).file;
+    const auto submit = [&storage](StorageRequest request) { REQUIRE(storage->submit(request)); };
+    std::array<std::byte, 1> data{};
+    std::array<std::byte, 1> read{};
+    std::vector<StorageCompletion> completions;
+    for (int round = 0; round < 60; ++round) {
+        data.fill(static_cast<std::byte>(round));
+        submit({.op = Op::kWrite, .token = 1, .file = ring, .data = data});
+        submit({.op = Op::kSync, .token = 2, .file = ring});
+        storage->flush();
+        // These meet the commit: a read, a second commit, and a sync that must wait for the first one.
+        const std::array kinds{Op::kRead, Op::kWrite, Op::kSync};
+        const Op kind = kinds.at(static_cast<std::size_t>(round) % kinds.size());
+        submit({.op = kind, .file = kind == Op::kSync ? ring : other, .data = data, .into = read});
+        if (kind == Op::kWrite) {
+            submit({.op = Op::kSync, .file = other});
+        }
+        std::uint64_t last = 0;
+        while (storage->under_way() > 0) {
+            (void)storage->poll(completions, 8);
+            for (const StorageCompletion& completion : completions) {
+                CHECK(completion.ok());
+                CHECK((completion.token == 0 || completion.token == ++last));
+            }
+            std::this_thread::yield();
+        }
+        CHECK(last == 2);
+    }
+    data.fill(std::byte{'x'});
+    submit({.op = Op::kWrite, .file = ring, .data = data});
+    submit({.op = Op::kSync, .file = ring});
+    storage->flush();
+    storage.reset();
+    CHECK(std::ifstream(directory.path() + "/ring").get() == 'x');
 }
