@@ -1,10 +1,12 @@
+from collections import deque
 from collections.abc import Callable
 from os import PathLike
-from typing import Any, Self, TypeAlias, final
+from typing import Any, Self, TypeAlias, TypeVar, final
 
 _Bytes: TypeAlias = bytes | bytearray | memoryview
 _Words: TypeAlias = tuple[bytes, ...]
 _Factory: TypeAlias = tuple[str, int, Callable[[], object], str | None]
+_Entry = TypeVar('_Entry', bound=tuple[int, deque[Message], object])
 
 VERSION: str
 
@@ -86,6 +88,7 @@ def publication_offer(publication: int, data: _Bytes, reserved_value: int, /) ->
 def subscription_open(client: int, channel: str, stream_id: int, /) -> int: ...
 def subscription_close(subscription: int, /) -> None: ...
 def subscription_poll(subscription: int, /) -> list[Message]: ...
+def subscriptions_poll(entries: list[_Entry], first: int, /) -> tuple[int, _Entry, int] | None: ...
 
 def topic_writer_open(client: int, options: _Words, /) -> int: ...
 def topic_writer_flush(publication: int, /) -> int | str: ...

@@ -1,11 +1,14 @@
 """The fields of fixed length in an SBE message. One call of `struct` handles all those of a block."""
 from __future__ import annotations
 
+import functools
 import math
 import operator
 import struct
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from typing import Any, Final, NamedTuple, TypeAlias
+
+from ._sbe_code import Code, dict_of
 
 Layout: TypeAlias = dict[str, Any]
 """A part of the JSON of fulmar_schema_layout()."""
@@ -25,6 +28,7 @@ class Fields:
     def __init__(self, layouts: list[Layout], path: str, form: Format, size: int, start: int = 0) -> None:
         self.path = path
         self.size = size
+        self.byte_order = form.byte_order
         self.fields = [_make_field(layout, f'{path}.{layout["name"]}', form) for layout in layouts]
         self.names: list[str] = [layout['name'] for layout in layouts]
         self.known = dict.fromkeys(self.names).keys()
@@ -37,15 +41,21 @@ class Fields:
                 self.end = layout['offset'] - start + layout['size']
                 self.ends.append((field.path, self.end))
             codes += field.code
-        self._unpack_from = struct.Struct(codes).unpack_from
         self._pack = struct.Struct(f'{codes}{size - self.end}x').pack
-        self._readers = [(name, field.read) for name, field in zip(self.names, self.fields) if not field.reads_as_is]
         self._writers = [(at, field.write) for at, field in enumerate(self.fields) if not field.writes_as_is]
 
-    def unpack(self, data: bytes, at: int, into: dict[str, Any]) -> None:
-        into.update(zip(self.names, self._unpack_from(data, at)))
-        for name, read in self._readers:
-            into[name] = read(into[name])
+    def expressions(self, code: Code) -> dict[str, str]:
+        """Returns the code for each field's value. It is valid after code.unpack()."""
+        return {name: field.expression(code) for name, field in zip(self.names, self.fields)}
+
+    @functools.cached_property
+    def read_front(self) -> Callable[[bytes], dict[str, Any]]:
+        """Reads the fields from the start of data that is long enough."""
+        code = Code('data, at=0', self.byte_order)
+        fields = self.expressions(code)
+        code.unpack()
+        code.add(f'return {dict_of(fields)}')
+        return code.compile()
 
     def write(self, fields: Any) -> bytes:
         if type(fields) is not dict and not isinstance(fields, Mapping):
@@ -103,6 +113,11 @@ class _Field:
     def __init__(self, layout: Layout, path: str) -> None:
         self.path = path
         self.is_optional: bool = layout.get('optional', False)
+        self.offset: int = layout.get('offset', 0)
+
+    def expression(self, code: Code) -> str:
+        item = code.item(self.offset, self.code)
+        return item if self.reads_as_is else f'{code.name_of(self.read)}({item})'
 
     def read(self, item: Any) -> Any:
         raise NotImplementedError
@@ -129,8 +144,8 @@ class _Constant(_Field):
         self.value = value
         self.refusal = refusal
 
-    def read(self, item: bytes) -> Any:
-        return self.value
+    def expression(self, code: Code) -> str:
+        return code.name_of(self.value)
 
     def write_value(self, value: Any) -> bytes:
         if value != self.value:
@@ -202,6 +217,10 @@ class _Enum(_Integer):
         if self.is_optional:
             self.names[self.null] = None
 
+    def expression(self, code: Code) -> str:
+        item = code.item(self.offset, self.code)
+        return f'{code.name_of(self.names.get)}({item}, {item})'
+
     def read(self, item: int) -> str | int | None:
         return self.names.get(item, item)
 
@@ -225,6 +244,9 @@ class _Set(_Integer):
         self.listed: list[tuple[str | int, int]] = [(name, 1 << bit) for name, bit in bits.items()]
         self.listed += [(bit, 1 << bit) for bit in unnamed]
         self.masks = dict(self.listed) | {bit: 1 << bit for bit in bits.values()}
+
+    def expression(self, code: Code) -> str:
+        return f'[*{code.name_of(functools.lru_cache(self.read))}({code.item(self.offset, self.code)})]'
 
     def read(self, item: int) -> list[str | int]:
         return [choice for choice, mask in self.listed if item & mask]
@@ -250,12 +272,10 @@ class _Characters(_Field):
         self.null: int = layout['null']
         self.text = Text(layout, path)
 
-    def read(self, item: bytes) -> str | None:
-        if self.is_optional and item[0] == self.null:
-            return None
-        if self.text.is_wide:
-            return self.text.decode(item).partition('\0')[0]
-        return self.text.decode(item.partition(b'\0')[0])
+    def expression(self, code: Code) -> str:
+        item, decode = code.item(self.offset, self.code), code.name_of(self.text.decode)
+        text = rf"{decode}({item}).partition('\0')[0]" if self.text.is_wide else rf"{decode}({item}.partition(b'\0')[0])"
+        return f'(None if {item}[0] == {self.null!r} else {text})' if self.is_optional else text
 
     def write_value(self, value: Any) -> bytes:
         item = self.text.encode(value)
@@ -298,10 +318,8 @@ class _Composite(_Field):
         self.code = f'{layout["size"]}s'
         self.members = Fields(layout['members'], path, form, layout['size'], layout['offset'])
 
-    def read(self, item: bytes) -> dict[str, Any]:
-        members: dict[str, Any] = {}
-        self.members.unpack(item, 0, members)
-        return members
+    def expression(self, code: Code) -> str:
+        return dict_of(self.members.expressions(code))
 
     def write(self, value: Any) -> bytes:
         if value is None and self.is_optional:

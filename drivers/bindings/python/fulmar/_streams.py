@@ -250,27 +250,29 @@ class StreamGroup(_Stream):
     def __init__(self, *, dir: Path | None = None, connect_timeout: float | None = None) -> None:
         self._next_yield = 0.0
         self._streams: set[_Stream] = set()
-        self._turns: collections.deque[_Receiving] = collections.deque()
+        self._readers: list[tuple[int, collections.deque[Message], _Receiving]] = []
+        self._turn = 0
         super().__init__('stream group', lambda client: 0, lambda handle: None, dir, connect_timeout, None)
 
     def _add(self, stream: _Stream) -> None:
         self._streams.add(stream)
         if isinstance(stream, _Receiving):
-            self._turns.append(stream)
+            self._readers.append((stream._connection.handle, stream._received, stream))
 
     def _remove(self, stream: _Stream) -> None:
         self._streams.discard(stream)
         with contextlib.suppress(ValueError):
             if isinstance(stream, _Receiving):
-                self._turns.remove(stream)
+                self._readers.remove((stream._connection.handle, stream._received, stream))
 
     def _take(self) -> 'tuple[_Receiving, Message] | None':
         """A stream has its turn until its batch is used up."""
         self._handle()
-        for _ in range(len(self._turns)):
-            if not self._turns:
+        for _pass in range(len(self._readers)):
+            if (found := _native.subscriptions_poll(self._readers, self._turn)) is None:
                 break
-            stream = self._turns[0]
+            self._turn, (_, _, stream), batch_size = found
+            stream._batch_size = batch_size or stream._batch_size
             try:
                 message = stream._take()
             except EndedError as error:
@@ -278,7 +280,7 @@ class StreamGroup(_Stream):
                     stream.close()
                 raise
             if not stream._received:
-                self._turns.rotate(-1)
+                self._turn += 1
             if message is not None:
                 return stream, message
         return None

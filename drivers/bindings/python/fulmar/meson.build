@@ -1,6 +1,6 @@
 python_package = []
 foreach file : ['__init__.py', '_application.py', '_async_gateway.py', '_bench.py', '_blocking.py', '_connection.py', '_errors.py',
-        '_gateway.py', '_hash.py', '_native.pyi', '_pending.py', '_replica.py', '_sbe_fields.py', '_session.py', '_streams.py',
+        '_gateway.py', '_hash.py', '_native.pyi', '_pending.py', '_replica.py', '_sbe_code.py', '_sbe_fields.py', '_session.py', '_streams.py',
         'py.typed', 'sbe.py']
     python_package += import('fs').copyfile(file)
 endforeach

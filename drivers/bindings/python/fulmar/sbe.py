@@ -1,6 +1,7 @@
 """Typed messages in Simple Binary Encoding (SBE), from a schema's XML file.
 
-The C library checks the schema and lays it out. The classes here turn that layout into calls of `struct`.
+The C library checks the schema and lays it out. The classes here turn that layout into calls of `struct`, and
+generate a function that decodes each message.
 """
 from __future__ import annotations
 
@@ -9,11 +10,12 @@ import json
 import operator
 import os
 import pathlib
-from collections.abc import Mapping
+from collections.abc import Callable, Mapping
 from typing import Any, Final
 
 from . import _native
 from ._connection import log
+from ._sbe_code import Code, dict_of
 from ._sbe_fields import Fields, Format, Layout, Text
 
 __all__ = ['Record', 'Schema']
@@ -122,16 +124,9 @@ class Schema:
             data = bytes(memoryview(data))
         at = self._header.size
         block, length, version = self._decoder(data[:at])
-        record = Record()
-        block.read(data, at, length, record)
-        at += length
-        if block.tails:
-            cursor = _Cursor(data, at)
-            block.read_tails(cursor, record)
-            at = cursor.at
-        record.name, record.version, record.length, record.header = block.path, version, at, {}
-        if self._other_members.names:
-            self._other_members.unpack(data, 0, record.header)
+        record = block.read_message(data, at, length)
+        record.version = version
+        record.header = self._other_members.read_front(data) if self._other_members.names else {}
         return record
 
     def _with_other_members(self, head: bytes, given: Mapping[str, Any] | None, fields: object) -> bytes:
@@ -160,7 +155,9 @@ class Schema:
         return self._header.write(header), block
 
     def _make_decoder(self, data: bytes) -> tuple[_Block, int, int]:
-        header = self._header.take(_Cursor(data, 0))
+        if len(data) < self._header.size:
+            raise _cut_short(self._header.path, self._header.size, len(data))
+        header = self._header.read_front(data)
         if header['schemaId'] != self.id:
             raise ValueError(f'header.schemaId is {header["schemaId"]}, but {self._path} has the id {self.id}')
         if header['templateId'] not in self._by_id:
@@ -182,23 +179,8 @@ def _block_length(layout: Layout, version: int) -> int:
     return length
 
 
-class _Cursor:
-    """The place in a message that is being decoded."""
-
-    __slots__ = ('data', 'at', 'empty_entries')
-
-    def __init__(self, data: bytes, at: int) -> None:
-        self.data = data
-        self.at = at
-        self.empty_entries = 0
-
-    def advance(self, length: int, path: str) -> int:
-        """Returns the place before the step."""
-        at = self.at
-        if length > len(self.data) - at:
-            raise _cut_short(path, length, len(self.data) - at)
-        self.at = at + length
-        return at
+def _add_length_check(code: Code, path: str, length: str) -> None:
+    code.add(f'if not 0 <= {length} <= len(data) - at: raise {code.name_of(_cut_short)}({path!r}, {length}, len(data) - at)')
 
 
 class _Header(Fields):
@@ -207,10 +189,12 @@ class _Header(Fields):
     def __init__(self, layout: Layout, path: str, form: Format) -> None:
         super().__init__(sorted(layout['fields'], key=operator.itemgetter('offset')), path, form, layout['size'])
 
-    def take(self, cursor: _Cursor) -> dict[str, Any]:
-        header: dict[str, Any] = {}
-        self.unpack(cursor.data, cursor.advance(self.size, self.path), header)
-        return header
+    def add_reading(self, code: Code) -> dict[str, str]:
+        _add_length_check(code, self.path, str(self.size))
+        fields = self.expressions(code)
+        code.unpack()
+        code.add(f'at += {self.size}')
+        return fields
 
 
 class _Block(Fields):
@@ -222,17 +206,26 @@ class _Block(Fields):
                                    *(_Data(data, path, form) for data in layout['data'])]
         self.known = dict.fromkeys([*self.known, *(tail.name for tail in self.tails)]).keys()
 
-    def read(self, data: bytes, at: int, length: int, into: dict[str, Any]) -> None:
-        if length > len(data) - at:
-            raise _cut_short(self.path, length, len(data) - at)
-        if length < self.end:
-            path, end = next((path, end) for path, end in self.ends if end > length)
-            raise ValueError(f'{path} is cut short: it ends at byte {end} of a block of {length}')
-        self.unpack(data, at, into)
+    def add_reading(self, code: Code) -> str:
+        """The code reads a block of `length` bytes and its tails, and moves `at` behind them. Returns that of their dict."""
+        code.add(f'if not {self.end} <= length <= len(data) - at: raise {code.name_of(self._refusal)}(length, len(data) - at)')
+        fields = self.expressions(code)
+        code.unpack()
+        code.add('at += length')
+        return dict_of(fields | {tail.name: tail.add_reading(code) for tail in self.tails})
 
-    def read_tails(self, cursor: _Cursor, into: dict[str, Any]) -> None:
-        for tail in self.tails:
-            into[tail.name] = tail.read(cursor)
+    @functools.cached_property
+    def read_message(self) -> Callable[[bytes, int, int], Record]:
+        code = Code('data, at, length, empty_entries=0', self.byte_order)
+        code.add(f'record = {code.name_of(Record)}({self.add_reading(code)})',
+                 f'record.name = {self.path!r}', 'record.length = at', 'return record')
+        return code.compile()
+
+    def _refusal(self, length: int, left: int) -> ValueError:
+        if not 0 <= length <= left:
+            return _cut_short(self.path, length, left)
+        path, end = next((path, end) for path, end in self.ends if end > length)
+        return ValueError(f'{path} is cut short: it ends at byte {end} of a block of {length}')
 
     def write(self, fields: Any) -> bytes:
         block = Fields.write(self, fields)
@@ -251,7 +244,8 @@ class _Tail:
         self.is_present: bool = layout['since_version'] <= form.version
         self.header = _Header(layout['header'], self.path, form)
 
-    def read(self, cursor: _Cursor) -> Any:
+    def add_reading(self, code: Code) -> str:
+        """The code moves `at` behind the tail. Returns that of its value."""
         raise NotImplementedError
 
     def write(self, value: Any) -> bytes:
@@ -269,23 +263,27 @@ class _Group(_Tail):
         self.entry = _Block(layout, self.path, form)
         self.has_tails = any(tail.is_present for tail in self.entry.tails)
 
-    def read(self, cursor: _Cursor) -> list[dict[str, Any]]:
+    def add_reading(self, code: Code) -> str:
         if not self.is_present:
-            return []
-        header = self.header.take(cursor)
-        length, count = header['blockLength'], header['numInGroup']
-        if length == 0 and not self.has_tails:
-            cursor.empty_entries += count
-        if count < 0 or cursor.empty_entries > _EMPTY_ENTRIES_MAX:
-            raise ValueError(f'{self.path} cannot have {count} entries of {length} bytes')
-        entries = []
-        for _ in range(count):
-            entry: dict[str, Any] = {}
-            self.entry.read(cursor.data, cursor.at, length, entry)
-            cursor.at += length
-            self.entry.read_tails(cursor, entry)
-            entries.append(entry)
+            return '[]'
+        # Python limits the nesting of loops, so each group has a function.
+        own = Code('data, at, empty_entries', self.entry.byte_order)
+        header = self.header.add_reading(own)
+        own.add(f'length, count, entries = {header["blockLength"]}, {header["numInGroup"]}, []')
+        if not self.has_tails:
+            own.add('if length == 0: empty_entries += count')
+        own.add(f'if count < 0 or empty_entries > {_EMPTY_ENTRIES_MAX}: raise {own.name_of(self._refusal)}(count, length)',
+                'for _ in range(count):')
+        own.indent = '  '
+        own.add(f'entries.append({self.entry.add_reading(own)})')
+        own.indent = ' '
+        own.add('return entries, at, empty_entries')
+        entries = code.variable()
+        code.add(f'{entries}, at, empty_entries = {code.name_of(own.compile())}(data, at, empty_entries)')
         return entries
+
+    def _refusal(self, count: int, length: int) -> ValueError:
+        return ValueError(f'{self.path} cannot have {count} entries of {length} bytes')
 
     def write(self, value: Any) -> bytes:
         if not self.is_present:
@@ -303,13 +301,13 @@ class _Data(_Tail):
         is_text = 'character_encoding' in layout or layout['primitive'] == 'char'
         self.text = Text(layout, self.path) if is_text else None
 
-    def read(self, cursor: _Cursor) -> str | bytes | None:
+    def add_reading(self, code: Code) -> str:
         if not self.is_present:
-            return None
-        length = self.header.take(cursor)['length']
-        at = cursor.advance(length, self.path)
-        data = cursor.data[at:at + length]
-        return data if self.text is None else self.text.decode(data)
+            return 'None'
+        length, value = self.header.add_reading(code)['length'], code.variable()
+        _add_length_check(code, self.path, length)
+        code.add(f'{value} = data[at:at + {length}]', f'at += {length}')
+        return value if self.text is None else f'{code.name_of(self.text.decode)}({value})'
 
     def write(self, value: Any) -> bytes:
         if not self.is_present:

@@ -122,6 +122,43 @@ DEFINE_CLOSE(gateway)
 DEFINE_CLOSE(cluster)
 DEFINE_CLOSE(subscription)
 
+/* Moves a subscription's batch to its queue, and returns its size. The queue is the entry's second item. */
+static PyObject* queue_batch(PyObject* entry, PyObject* list, const fulmar_batch* batch) {
+    list = append_batch(Py_NewRef(list), FULMAR_OK, batch);
+    PyObject* done =
+        list == NULL ? NULL : PyObject_CallMethod(PyTuple_GetItem(entry, 1), "extend", "(N)", list);
+    Py_XDECREF(done);
+    return done == NULL ? NULL : PyLong_FromSize_t(batch->count);
+}
+
+/* Takes a list of (handle, queue, ...) and an index. From there on, it polls each subscription once, until
+ * one has queued messages, a new batch or an error. Returns (index, entry, size of a new batch or 0), or
+ * None. The next poll of that subscription raises its error. */
+static PyObject* subscriptions_poll(PyObject* Py_UNUSED(module), PyObject* args) {
+    PyObject* entries = NULL;
+    Py_ssize_t first = 0;
+    PyObject* list = PyArg_ParseTuple(args, "O!n", &PyList_Type, &entries, &first) ? PyList_New(0) : NULL;
+    if (list == NULL) {
+        return NULL;
+    }
+    for (Py_ssize_t i = 0, count = PyList_Size(entries); i < count; ++i) {
+        const Py_ssize_t index = (first + i) % count;
+        PyObject* entry = PyList_GetItem(entries, index);
+        void* handle = PyLong_AsVoidPtr(PyTuple_GetItem(entry, 0));
+        const fulmar_batch* batch = NULL;
+        const bool is_polled = PyObject_Size(PyTuple_GetItem(entry, 1)) == 0 &&
+                               fulmar_subscription_poll(handle, &batch) == FULMAR_OK;
+        if (!is_polled || batch->count > 0) {
+            Py_INCREF(entry);
+            PyObject* size = is_polled ? queue_batch(entry, list, batch) : PyLong_FromLong(0);
+            Py_DECREF(list);
+            return Py_BuildValue("nNN", index, entry, size);
+        }
+    }
+    Py_DECREF(list);
+    return Py_NewRef(Py_None);
+}
+
 /* ---- sending */
 
 static bool to_timeout(PyObject* seconds, int64_t* timeout_ns) {
@@ -260,6 +297,7 @@ PyMethodDef connection_functions[] = {
     {"subscription_open", subscription_open, METH_VARARGS, NULL},
     {"subscription_close", subscription_close, METH_O, NULL},
     {"subscription_poll", subscription_poll, METH_O, NULL},
+    {"subscriptions_poll", subscriptions_poll, METH_VARARGS, NULL},
     {"topic_writer_open", FAST(topic_writer_open), NULL},
     {"topic_writer_flush", topic_writer_flush, METH_O, NULL},
     {"topic_reader_open", FAST(topic_reader_open), NULL},
