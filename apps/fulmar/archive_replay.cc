@@ -106,6 +106,7 @@ struct Printed {
     std::int64_t messages = 0;
     std::int64_t position = kNullPosition;  ///< behind the last one; kNullPosition: the replay has not begun
     std::int64_t lost = 0;                  ///< units: datagrams
+    LineOutput output;
 };
 
 /// errors: the replay did not come, or ended early.
@@ -116,6 +117,7 @@ Status print_all(ArchiveSession& session, const ReplayOptions& options, Printed&
     handlers.on_available_image = [&printed](Image& image) {
         image.expect_overruns();
         image.on_gap([&printed](const Gap& gap) {
+            printed.output.flush();
             printed.lost += gap.cause == GapCause::kOverrun ? gap.length : 0;
             fmt::print(
                 stderr, "fulmar archive replay: at position {}, the archive's {}\n", gap.position, gap.text);
@@ -130,7 +132,7 @@ Status print_all(ArchiveSession& session, const ReplayOptions& options, Printed&
         if (wants_more()) {
             ++printed.messages;
             printed.position = header.position();
-            print_message(options.common.json, message, header);
+            print_message(printed.output, options.common.json, message, header);
         }
     });
     const Instant patience = session.client().now() + session->options().message_timeout;
@@ -144,6 +146,7 @@ Status print_all(ArchiveSession& session, const ReplayOptions& options, Printed&
             (void)session->poll();  // pings
             continue;
         }
+        printed.output.flush();
         if (!heard) {
             return heard;  // and what came before it is printed
         }
@@ -166,6 +169,7 @@ Status print_all(ArchiveSession& session, const ReplayOptions& options, Printed&
 Status print(ArchiveSession& session, const ReplayOptions& options) {
     Printed printed;
     Status done = print_all(session, options, printed);
+    printed.output.flush();
     if (done) {
         if (options.common.json) {
             print_json({{"messages", printed.messages}, {"pass", printed.lost == 0}});

@@ -18,11 +18,13 @@ namespace fulmar::cli {
 namespace {
 
 int g_stop_fd = -1;
+std::atomic<bool> g_is_stop_requested{false};
 std::atomic<bool> g_has_printed_json{false};
 std::mutex g_last_report_mutex;  // A client's thread reports too.
 std::string g_last_report;
 
 void on_signal(int /*signal*/) {
+    g_is_stop_requested = true;
     const std::uint64_t one = 1;
     (void)!::write(g_stop_fd, &one, sizeof one);
 }
@@ -40,13 +42,6 @@ int stop_fd() {
         return g_stop_fd;
     }();
     return fd;
-}
-
-bool is_readable(int timeout_ms) {
-    pollfd entry{stop_fd(), POLLIN, 0};
-    // One that a signal interrupts has seen nothing yet.
-    const int found = ::poll(&entry, 1, timeout_ms);
-    return found > 0 || (found < 0 && ::poll(&entry, 1, 0) > 0);
 }
 
 }  // namespace
@@ -76,19 +71,26 @@ void print_failure_json(const std::string& message) {
 }
 
 void print_json(const nlohmann::ordered_json& object) {
-    g_has_printed_json = true;
+    note_json_printed();
     fmt::print("{}\n", object.dump(-1, ' ', false, nlohmann::ordered_json::error_handler_t::replace));
     std::fflush(stdout);
+}
+
+void note_json_printed() {
+    g_has_printed_json = true;
 }
 
 void watch_signals() {
     stop_fd();
 }
 bool stop_requested() {
-    return is_readable(0);
+    watch_signals();
+    return g_is_stop_requested;
 }
 bool wait_seconds(double seconds) {
-    return !is_readable(static_cast<int>(seconds * 1000));
+    pollfd entry{stop_fd(), POLLIN, 0};
+    (void)::poll(&entry, 1, static_cast<int>(seconds * 1000));
+    return !stop_requested();
 }
 
 std::string time_text(std::int64_t epoch_ms) {

@@ -35,6 +35,8 @@ int report(std::string_view verb, const Error& error, int status = kExitFailed);
 
 /// One JSON object on a line of its own; bytes that are no text are replaced.
 void print_json(const nlohmann::ordered_json& object);
+/// A verb calls it if it prints its outcome as JSON in another way.
+void note_json_printed();
 /// Prints this error, or else the last of report(), unless print_json() has printed something.
 void print_failure_json(const std::string& message = "");
 

@@ -49,10 +49,21 @@ class LineInput {
         return std::optional<std::string_view>();
     }
 
+    /// Returns whether next() has a line without a further read.
+    [[nodiscard]] bool has_line() const {
+        return has_ended_ || bytes_.find('\n', begin_) != std::string::npos;
+    }
+    /// Returns whether next() has a line, or can read at once.
+    [[nodiscard]] bool is_ready() const { return has_line() || is_readable(0); }
+
   private:
+    [[nodiscard]] bool is_readable(int wait_ms) const {
+        pollfd input{descriptor_, POLLIN, 0};
+        return ::poll(&input, 1, wait_ms) > 0;
+    }
     Status read_more(const std::function<void()>& meanwhile) {
         constexpr int kSignalLookMs = 50;
-        if (pollfd input{descriptor_, POLLIN, 0}; ::poll(&input, 1, kSignalLookMs) <= 0) {
+        if (!is_readable(kSignalLookMs)) {
             meanwhile ? meanwhile() : void();
             return Done{};
         }

@@ -4,7 +4,9 @@
 #include <cstddef>
 #include <span>
 #include <string>
+#include <string_view>
 
+#include "apps/fulmar/line_output.h"
 #include "fulmar/header.h"
 
 namespace fulmar::cli {
@@ -12,9 +14,9 @@ namespace fulmar::cli {
 /// Text as it is, anything else as \xNN.
 [[nodiscard]] std::string printable(std::span<const std::byte> bytes);
 
-/// One line: the text, anything else in it as \xNN, so that a stream of numbers leaves the terminal alone; or
-/// an object with session, stream, position and length too.
-void print_message(
-    bool json, std::span<const std::byte> message, const Header& header, const std::string& cursor = "");
+/// Prints one line. It has the text with control characters as \xNN, or an object that also has the session,
+/// stream, position and length.
+void print_message(LineOutput& output, bool json, std::span<const std::byte> message, const Header& header,
+    std::string_view cursor = {});
 
 }  // namespace fulmar::cli

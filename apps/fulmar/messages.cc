@@ -126,7 +126,9 @@ int run_sub(const StreamOptions& options) {
     }
     bool has_lost = false;
     const auto warn = [](const Error& gap) { fmt::print(stderr, "fulmar sub: {}\n", gap.message); };
+    LineOutput output;
     const auto on_gap = [&](const Gap& gap) {
+        output.flush();
         has_lost = has_lost || gap.cause == GapCause::kOverrun;
         warn({ErrorCode::kGeneric, gap.text});
     };
@@ -144,7 +146,7 @@ int run_sub(const StreamOptions& options) {
     FragmentAssembler assembler([&](std::span<const std::byte> message, const Header& header) {
         if (wants_more()) {
             ++received;
-            print_message(options.common.json, message, header);
+            print_message(output, options.common.json, message, header);
         }
     });
     Waiter waiter(**client);
@@ -153,6 +155,7 @@ int run_sub(const StreamOptions& options) {
         if ((*subscription)->poll(assembler, kFragmentLimit) > 0) {
             continue;
         }
+        output.flush();
         if (const Status alive = check_client(**client); !alive) {
             return report("sub", alive.error());
         }

@@ -6,6 +6,7 @@
 #include <optional>
 
 #include "apps/fulmar/line_input.h"
+#include "apps/fulmar/line_output.h"
 #include "apps/fulmar/recording_file.h"
 #include "apps/fulmar/sbe_json.h"
 #include "apps/fulmar/sbe_schema.h"
@@ -35,28 +36,21 @@ class Decoder {
   public:
     Decoder(sbe::ResolvedSchema schema, std::int64_t count) : schema_(std::move(schema)), count_(count) {}
 
-    /// The message's length; nullopt after a complaint, when nobody can say.
-    std::optional<std::size_t> decode_first(
-        const std::string& source, std::int64_t position, std::span<const std::byte> bytes) {
+    /// Prints the first message, and returns its length, or nothing after a complaint. If the bytes are one
+    /// whole message, those behind what the schema describes are counted.
+    std::optional<std::size_t> decode(const std::string& source, std::int64_t position,
+        std::span<const std::byte> bytes, bool is_whole = true) {
         const auto walked = sbe::walk(schema_, bytes, visitor_);
         if (!walked) {
             complain(source, position, walked.error().text());
             return std::nullopt;
         }
-        ++decoded_;
-        visitor_.message()["position"] = position;
-        return *walked;
-    }
-
-    /// One whole message, whose end is known; bytes behind what the schema describes are counted.
-    void decode_whole(const std::string& source, std::int64_t position, std::span<const std::byte> bytes) {
-        const auto length = decode_first(source, position, bytes);
-        if (length) {
-            if (*length < bytes.size()) {
-                visitor_.message()["bytes_behind"] = bytes.size() - *length;
-            }
-            print_json(visitor_.message());
+        begin_message().key("position").number(position);
+        if (is_whole && *walked < bytes.size()) {
+            line().key("bytes_behind").number(bytes.size() - *walked);
         }
+        end_line();
+        return *walked;
     }
 
     /// Prints exactly one line, so that a program can pair it with its message.
@@ -70,18 +64,23 @@ class Decoder {
         }
         const auto walked = sbe::walk(schema_, std::as_bytes(std::span(bytes)), visitor_);
         if (is_hex && walked) {
-            ++decoded_;
-            return print();
+            (void)begin_message();
+            return end_line();
         }
         ++bad_;
-        print_json(
-            {{"undecoded", is_hex ? walked.error().text() : "the line is not pairs of hexadecimal digits"}});
+        line().raw('{');
+        line()
+            .key("undecoded")
+            .text(is_hex ? walked.error().text() : "the line is not pairs of hexadecimal digits");
+        end_line();
     }
 
-    void print() { print_json(visitor_.message()); }
+    /// It comes before each wait for input.
+    void flush() { output_.flush(); }
 
     void complain(const std::string& source, std::int64_t position, const std::string& why) {
         ++bad_;
+        flush();
         report(kVerb, {ErrorCode::kGeneric, fmt::format("{} at {}: {}", source, position, why)});
     }
 
@@ -96,7 +95,19 @@ class Decoder {
     }
 
   private:
+    [[nodiscard]] drivers::JsonText line() { return drivers::JsonText(output_.text()); }
+    [[nodiscard]] drivers::JsonText begin_message() {
+        ++decoded_;
+        line().raw(visitor_.open_message());
+        return line();
+    }
+    void end_line() {
+        line().raw('}');
+        output_.end_line();
+    }
+
     sbe::ResolvedSchema schema_;
+    LineOutput output_;
     JsonVisitor visitor_;
     std::int64_t count_;
     std::int64_t decoded_ = 0;
@@ -118,6 +129,7 @@ Status decode_file(const std::string& path, Decoder& decoder) {
     bool has_ended = false;
     for (std::int64_t position = 0; decoder.wants_more();) {
         if (!has_ended && content.size() - begin < kAhead) {
+            decoder.flush();
             FULMAR_TRY(
                 more, drivers::read_to_end(input.get(), path, {.limit = kAhead, .is_interruptible = true}));
             has_ended = more.size() <= kAhead;
@@ -126,11 +138,10 @@ Status decode_file(const std::string& path, Decoder& decoder) {
         const std::string_view rest = std::string_view(content).substr(begin, kAhead);
         const auto length = rest.empty()
                                 ? std::nullopt
-                                : decoder.decode_first(name, position, std::as_bytes(std::span(rest)));
+                                : decoder.decode(name, position, std::as_bytes(std::span(rest)), false);
         if (!length) {
             break;
         }
-        decoder.print();
         begin += *length;
         position += static_cast<std::int64_t>(*length);
     }
@@ -140,6 +151,9 @@ Status decode_file(const std::string& path, Decoder& decoder) {
 Status decode_hex_lines(const std::string& path, Decoder& decoder) {
     FULMAR_TRY(input, open_input(path));
     for (LineInput lines(input.get(), 2); decoder.wants_more();) {
+        if (!lines.has_line()) {
+            decoder.flush();
+        }
         FULMAR_TRY(line, lines.next());
         if (!line) {
             break;
@@ -155,7 +169,7 @@ Status decode_files(const DecodeOptions& options, Decoder& decoder) {
     std::string segment;  // the one being read
     RecordingReader recording(
         [&](std::int64_t position, std::span<const std::byte> message) {
-            decoder.decode_whole(segment, position, message);
+            decoder.decode(segment, position, message);
             return decoder.wants_more();
         },
         [&](std::int64_t position, const std::string& why) { decoder.complain(segment, position, why); });
@@ -184,7 +198,7 @@ Status decode_stream(const DecodeOptions& options, Decoder& decoder) {
     const std::string name = fmt::format("{} stream {}", options.channel, options.stream);
     FragmentAssembler assembler([&](std::span<const std::byte> message, const Header& header) {
         if (decoder.wants_more()) {
-            decoder.decode_whole(name, header.position(), message);
+            decoder.decode(name, header.position(), message);
         }
     });
     Waiter waiter(*client);
@@ -192,6 +206,7 @@ Status decode_stream(const DecodeOptions& options, Decoder& decoder) {
         if (subscription->poll(assembler, kFragmentLimit) > 0) {
             continue;
         }
+        decoder.flush();
         FULMAR_TRY_VOID(check_client(*client));
         if (!await_news(waiter, Waiter::kSleepMax)) {
             break;
@@ -211,6 +226,7 @@ int run_decode(const DecodeOptions& options) {
     }
     Decoder decoder(std::move(*resolved), options.count);
     const Status done = options.is_live ? decode_stream(options, decoder) : decode_files(options, decoder);
+    decoder.flush();
     if (!done) {
         return report(kVerb, done.error());
     }

@@ -2,13 +2,13 @@
 
 #include <charconv>
 #include <cmath>
-#include <fmt/format.h>
+#include <nlohmann/json.hpp>
 
 namespace fulmar::cli {
 
 namespace {
 
-using Json = nlohmann::ordered_json;
+using drivers::JsonText;
 using sbe::ElementKind;
 using sbe::ir::Primitive;
 
@@ -23,120 +23,119 @@ double shown(double number, Primitive primitive) {
     return number;
 }
 
-Json number_json(const sbe::ir::Value& value, Primitive primitive) {
+void write_number(const sbe::ir::Value& value, Primitive primitive, JsonText json) {
     if (const auto* number = std::get_if<std::int64_t>(&value.data)) {
-        return *number;
+        return json.number(*number);
     }
     if (const auto* number = std::get_if<std::uint64_t>(&value.data)) {
-        return *number;
+        return json.number(*number);
     }
     const double number = std::get<double>(value.data);
     if (std::isinf(number)) {
-        return number < 0 ? "-Infinity" : "Infinity";
+        return json.text(number < 0 ? "-Infinity" : "Infinity");
     }
-    return std::isnan(number) ? Json(nullptr) : Json(shown(number, primitive));
+    json.raw(std::isnan(number) ? "null" : nlohmann::ordered_json(shown(number, primitive)).dump());
 }
 
-Json set_json(const sbe::FieldValue& value) {
-    Json names = Json::array();
+void write_set(const sbe::FieldValue& value, JsonText json) {
+    json.raw('[');
     std::uint64_t bits = std::get<std::uint64_t>(value.value().data);
     for (const sbe::ir::Choice& choice : value.element().set->choices) {
         const std::uint64_t bit = std::uint64_t{1} << choice.bit;
         if ((bits & bit) != 0) {
-            names.push_back(choice.name);
+            json.element().text(choice.name);
             bits &= ~bit;
         }
     }
     for (unsigned bit = 0; bits != 0; ++bit, bits >>= 1U) {
         if ((bits & 1U) != 0) {
-            names.push_back(bit);  // by its number, where the schema has no name
+            json.element().number(bit);  // by its number, where the schema has no name
         }
     }
-    return names;
+    json.raw(']');
 }
 
-Json value_json(const sbe::FieldValue& value) {
+void write_value(const sbe::FieldValue& value, JsonText json) {
     const sbe::Element& element = value.element();
-    if (value.is_absent()) {
-        return nullptr;
+    if (value.is_absent() ||
+        (value.is_null() && (value.length() == 1 || element.primitive == Primitive::kChar))) {
+        return json.raw("null");
     }
     if (element.kind == ElementKind::kSet) {
-        return set_json(value);
-    }
-    if (value.is_null() && (value.length() == 1 || element.primitive == Primitive::kChar)) {
-        return nullptr;
+        return write_set(value, json);
     }
     if (element.kind == ElementKind::kEnum) {
         const sbe::ir::EnumValue* known = value.enumerator();
-        return known != nullptr ? Json(known->name) : number_json(value.value(), element.primitive);
+        return known != nullptr ? json.text(known->name)
+                                : write_number(value.value(), element.primitive, json);
     }
     if (element.primitive == Primitive::kChar) {
-        return value.text();
+        return json.text(value.text());
     }
     if (value.length() == 1) {
-        return number_json(value.value(), element.primitive);
+        return write_number(value.value(), element.primitive, json);
     }
-    Json numbers = Json::array();
+    json.raw('[');
     for (std::uint32_t i = 0; i < value.length(); ++i) {
-        numbers.push_back(value.is_null(i) ? Json(nullptr) : number_json(value.value(i), element.primitive));
+        json.element();
+        value.is_null(i) ? json.raw("null") : write_number(value.value(i), element.primitive, json);
     }
-    return numbers;
+    json.raw(']');
 }
 
 }  // namespace
 
 void JsonVisitor::on_message_begin(const sbe::BlockLayout& message, const sbe::HeaderValues& header) {
-    message_ = {{"message", message.named->name}, {"template_id", header.template_id},
-        {"version", header.version}, {"fields", Json::object()}};
-    open_.assign(1, &message_["fields"]);
+    name_ = message.named->name;
+    text_.assign(1, '{');
+    json().key("message").text(name_);
+    json().key("template_id").number(header.template_id);
+    json().key("version").number(header.version);
+    json().key("fields").raw('{');
+    fields_at_ = text_.size() - 1;
 }
 
-void JsonVisitor::on_message_end() {}
+void JsonVisitor::on_message_end() {
+    json().raw('}');
+}
 
 void JsonVisitor::on_value(const sbe::FieldValue& value) {
-    (*open_.back())[std::string(value.name())] = value_json(value);
+    write_value(value, json().key(value.name()));
 }
 
 void JsonVisitor::on_composite_begin(const sbe::Element& composite) {
-    Json& made = (*open_.back())[composite.named->name] = Json::object();
-    open_.push_back(&made);
+    json().key(composite.named->name).raw('{');
 }
 
 void JsonVisitor::on_composite_end() {
-    open_.pop_back();
+    json().raw('}');
 }
 
 void JsonVisitor::on_group_begin(const sbe::GroupLayout& group, std::uint64_t /*count*/) {
-    Json& made = (*open_.back())[group.named->name] = Json::array();
-    open_.push_back(&made);
+    json().key(group.named->name).raw('[');
 }
 
 void JsonVisitor::on_entry_begin() {
-    open_.back()->push_back(Json::object());
-    open_.push_back(&open_.back()->back());
+    json().element().raw('{');
 }
 
 void JsonVisitor::on_entry_end() {
-    open_.pop_back();
+    json().raw('}');
 }
 
 void JsonVisitor::on_group_end() {
-    open_.pop_back();
+    json().raw(']');
 }
 
 void JsonVisitor::on_data(const sbe::DataLayout& data, std::span<const std::byte> bytes) {
-    std::string text(reinterpret_cast<const char*>(bytes.data()), bytes.size());
-    if (data.var_data->character_encoding.empty() && data.var_data->primitive != Primitive::kChar) {
-        text.clear();
-        for (const std::byte byte : bytes) {
-            text += fmt::format("{:02x}", static_cast<unsigned>(byte));
-        }
-    }
-    (*open_.back())[data.named->name] = std::move(text);
+    const std::string_view text(reinterpret_cast<const char*>(bytes.data()), bytes.size());
+    const bool is_text =
+        !data.var_data->character_encoding.empty() || data.var_data->primitive == Primitive::kChar;
+    is_text ? json().key(data.named->name).text(text) : json().key(data.named->name).hex(text);
 }
 
 void JsonVisitor::on_absent_data(const sbe::DataLayout& data) {
-    (*open_.back())[data.named->name] = nullptr;
+    json().key(data.named->name).raw("null");
 }
 
 }  // namespace fulmar::cli

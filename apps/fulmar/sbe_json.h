@@ -1,21 +1,25 @@
 /// A message that only its schema describes, as JSON: fields by name, groups as arrays of objects.
 #pragma once
 
-#include <nlohmann/json.hpp>
 #include <span>
 #include <string>
+#include <string_view>
 
+#include "drivers/output/json_text.h"
 #include "fulmar/sbe/walk.h"
 
 namespace fulmar::cli {
 
-/// Collects what a walk shows. Enums are names, or numbers where the schema knows no name; sets are arrays of
+/// Writes what a walk shows. Enums are names, or numbers where the schema knows no name; sets are arrays of
 /// names; chars are text; data is text where the schema names its characters, else hexadecimal; null stands
 /// for what is optional and not there, for what the sender's version did not have, and for NaN.
 class JsonVisitor : public sbe::Visitor {
   public:
-    /// `{"message":…,"template_id":…,"version":…,"fields":{…}}`; ours until the next message begins.
-    [[nodiscard]] nlohmann::ordered_json& message() { return message_; }
+    /// These describe the last message that was walked without an error, and last until the next walk.
+    [[nodiscard]] std::string_view name() const { return name_; }
+    [[nodiscard]] std::string_view fields() const { return std::string_view(text_).substr(fields_at_); }
+    /// Returns `{"message":…,"template_id":…,"version":…,"fields":{…}`. The caller closes that object.
+    [[nodiscard]] std::string_view open_message() const { return text_; }
 
     void on_message_begin(const sbe::BlockLayout& message, const sbe::HeaderValues& header) override;
     void on_message_end() override;
@@ -30,8 +34,11 @@ class JsonVisitor : public sbe::Visitor {
     void on_absent_data(const sbe::DataLayout& data) override;
 
   private:
-    nlohmann::ordered_json message_;
-    std::vector<nlohmann::ordered_json*> open_;  // objects and arrays around what comes next, innermost last
+    [[nodiscard]] drivers::JsonText json() { return drivers::JsonText(text_); }
+
+    std::string text_;
+    std::string_view name_;
+    std::size_t fields_at_ = 0;
 };
 
 }  // namespace fulmar::cli

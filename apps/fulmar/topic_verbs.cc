@@ -40,6 +40,7 @@ Status print_topic(const ArchiveServer& server, const TopicReadOptions& options,
     FULMAR_TRY(topic, topic_options(server, verb));
     FULMAR_TRY(client, connect(server.common, verb));
     const bool json = server.common.json;
+    LineOutput output;
     std::unique_ptr<TopicReader> reader;
     std::int64_t messages = 0;
     std::int64_t losses = 0;
@@ -48,6 +49,7 @@ Status print_topic(const ArchiveServer& server, const TopicReadOptions& options,
     topic.on_error = [&, tell = topic.on_error](
                          const Error& error) { reader->error() ? void() : tell(error); };
     topic.events.on_gap = [&](const Gap& gap) {
+        output.flush();
         losses += archive_client::is_loss(gap) && wants_more() ? 1 : 0;
         if (json) {
             print_json({{"event", "gap"}, {"cause", to_string(gap.cause)}, {"session_id", gap.session_id},
@@ -59,7 +61,7 @@ Status print_topic(const ArchiveServer& server, const TopicReadOptions& options,
     const auto print = [&](std::span<const std::byte> message, const Header& header) {
         if (wants_more()) {
             ++messages;
-            print_message(json, message, header, json ? reader->cursor() : "");
+            print_message(output, json, message, header, json ? reader->cursor() : "");
         }
     };
     FULMAR_TRY(opened, TopicReader::open(*client, options.name, start, print, std::move(topic)));
@@ -78,8 +80,12 @@ Status print_topic(const ArchiveServer& server, const TopicReadOptions& options,
                 "topic " + options.name +
                     " has more than 64 publishers at once, so not all was read: end some, or spread them over topics");
         }
+        if (frames == 0) {
+            output.flush();
+        }
         waiter.idle(frames, reader->next_due(waiter.now()));
     }
+    output.flush();
     if (json && !options.follows) {
         print_json({{"messages", messages}, {"pass", losses == 0}});
     }

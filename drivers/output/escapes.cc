@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "base/hex.h"
+#include "base/printable.h"
 
 namespace fulmar::drivers {
 
@@ -55,10 +56,19 @@ bool looks_like_formula(std::string_view text, std::string_view ignored = " ") {
     return std::ranges::any_of(kSigns, [text](std::string_view sign) { return text.starts_with(sign); });
 }
 
+/// Moves the first bytes that need no escape to `out`, and returns whether any are left.
+template <char... kOthers>
+bool copy_plain(std::string_view& bytes, std::string& out) {
+    const std::size_t length = base::plain_length<'\\', kOthers...>(bytes);
+    out.append(bytes.data(), length);
+    bytes.remove_prefix(length);
+    return !bytes.empty();
+}
+
 }  // namespace
 
 void append_escaped(std::string_view bytes, std::string& out) {
-    while (!bytes.empty()) {
+    while (copy_plain(bytes, out)) {
         const Utf8Character character = first_character(bytes);
         const bool is_shown = character.is_valid && !steers_display(character.code);
         const std::string_view taken = bytes.substr(0, is_shown ? character.length : 1);
@@ -74,7 +84,7 @@ void append_escaped(std::string_view bytes, std::string& out) {
 
 void append_json_string(std::string_view bytes, std::string& out) {
     out += '"';
-    while (!bytes.empty()) {
+    while (copy_plain<'"'>(bytes, out)) {
         const Utf8Character character = first_character(bytes);
         if (!character.is_valid) {
             out += "\ufffd";
@@ -97,14 +107,18 @@ void append_csv_text(std::string_view bytes, std::string& out) {
         return;
     }
     out += looks_like_formula(bytes) || bytes.front() == '\'' ? "\"'" : "\"";
-    for (std::size_t at = 0; (at = bytes.find_first_of("\";")) != std::string_view::npos;) {
+    while (copy_plain<'"', ';'>(bytes, out)) {
+        const auto sign = std::ranges::find_if(bytes, [](char each) { return each == '"' || each == ';'; });
+        const auto at = static_cast<std::size_t>(sign - bytes.begin());
         append_escaped(bytes.substr(0, at), out);
+        if (at == bytes.size()) {
+            break;
+        }
         const bool is_quote = bytes[at] == '"';
         bytes.remove_prefix(at + 1);
         // A spreadsheet that splits at semicolons begins a cell after each one, whatever our quotes say.
         out += is_quote ? "\"\"" : looks_like_formula(bytes, " \"") ? "\\x3b" : ";";
     }
-    append_escaped(bytes, out);
     out += '"';
 }
 

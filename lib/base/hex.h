@@ -20,8 +20,11 @@ inline void append_hex(std::uint8_t byte, std::string& out) {
 
 /// Appends two digits for each byte.
 inline void append_hex(std::string_view bytes, std::string& out) {
+    out.resize(out.size() + 2 * bytes.size());
+    char* next = out.data() + out.size() - 2 * bytes.size();
     for (const char byte : bytes) {
-        append_hex(static_cast<std::uint8_t>(byte), out);
+        *next++ = kHexDigits.data()[static_cast<std::uint8_t>(byte) / 16U];
+        *next++ = kHexDigits.data()[static_cast<std::uint8_t>(byte) % 16U];
     }
 }
 

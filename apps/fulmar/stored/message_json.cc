@@ -113,9 +113,9 @@ ShownContent shown_content(const StoredEvent& message, std::size_t room, OrderFo
     if (message.length == message.bytes.size() && message.length <= kDecodedPerRoom * room) {
         OrderEvent event;
         event.bytes = std::as_bytes(std::span(message.bytes));
-        if (const OrderFormatter::Decoded decoded = formatter.decode(event); decoded.fields != nullptr) {
+        if (const OrderFormatter::Decoded decoded = formatter.decode(event); !decoded.fields.empty()) {
             FieldCopy copy(room);
-            PageJson value{{"message", decoded.type}, {"fields", copy.of(*decoded.fields)}};
+            PageJson value{{"message", decoded.type}, {"fields", copy.of(PageJson::parse(decoded.fields))}};
             return {"sbe", std::move(value), copy.is_cut()};
         }
     }

@@ -2,11 +2,13 @@
 
 #include <algorithm>
 #include <array>
+#include <nlohmann/json.hpp>
 #include <utility>
 
 #include "base/hex.h"
 #include "base/utc_text.h"
 #include "drivers/output/escapes.h"
+#include "drivers/output/json_text.h"
 
 namespace fulmar::cli {
 
@@ -19,10 +21,6 @@ std::string_view chars_of_message(const OrderEvent& event) {
     return event.bytes
                ? std::string_view(reinterpret_cast<const char*>(event.bytes->data()), event.bytes->size())
                : std::string_view();
-}
-
-std::string compact_json(const nlohmann::ordered_json& value) {
-    return value.dump(-1, ' ', false, nlohmann::ordered_json::error_handler_t::replace);
 }
 
 /// Returns nothing for a detail that is 0 or empty.
@@ -51,23 +49,13 @@ void append_pair(std::string_view key, std::string_view value, std::string& out)
 }
 
 /// The fields stay JSON, so only its escapes are used.
-void append_fields(const nlohmann::ordered_json& fields, std::string& out) {
-    std::string json = fields.dump(-1, ' ', true, nlohmann::ordered_json::error_handler_t::replace);
-    for (std::size_t at = json.find(": "); at != std::string::npos; at = json.find(": ", at)) {
-        json.replace(at, 1, "\\u003a");
+void append_fields(std::string_view fields, std::string& out) {
+    out += " fields ";
+    for (std::size_t at = 0; (at = fields.find(": ")) != std::string_view::npos;
+         fields.remove_prefix(at + 1)) {
+        out.append(fields.substr(0, at)).append("\\u003a");
     }
-    out += " fields " + json;
-}
-
-void append_json_key(std::string_view key, std::string& out) {
-    out += ",\"";
-    out += key;
-    out += "\":";
-}
-
-void append_json_text(std::string_view key, std::string_view text, std::string& out) {
-    append_json_key(key, out);
-    drivers::append_json_string(text, out);
+    out += fields;
 }
 
 void append_csv_details(const OrderEvent& event, std::string& out) {
@@ -100,7 +88,7 @@ void append_csv_value(const nlohmann::ordered_json& value, std::string& out) {
     } else if (value.is_number()) {
         out += value.dump();
     } else if (!value.is_null()) {
-        drivers::append_csv_text(compact_json(value), out);
+        drivers::append_csv_text(value.dump(), out);
     }
 }
 
@@ -132,9 +120,7 @@ OrderFormatter::Decoded OrderFormatter::decode(const OrderEvent& event) {
     for (const sbe::ResolvedSchema& schema : schemas_) {
         const auto walked = sbe::walk(schema, *event.bytes, visitor_);
         if (walked) {
-            return {.type = visitor_.message()["message"].get<std::string>(),
-                .fields = &visitor_.message()["fields"],
-                .failure = {}};
+            return {.type = std::string(visitor_.name()), .fields = visitor_.fields(), .failure = {}};
         }
         // The schema that the message names knows best what is wrong with it.
         if (decoded.failure.empty() || walked.error().fault != sbe::WalkFault::kSchemaId) {
@@ -181,8 +167,8 @@ void OrderFormatter::write_text(const OrderEvent& event, const Decoded& decoded,
         append_pair(detail.key, detail_text(detail), out);
     }
     append_pair("type", decoded.type, out);
-    if (decoded.fields != nullptr) {
-        append_fields(*decoded.fields, out);
+    if (!decoded.fields.empty()) {
+        append_fields(decoded.fields, out);
     }
     append_pair("undecoded", decoded.failure, out);
     if (const std::string_view bytes = chars_of_message(event); !bytes.empty()) {
@@ -192,33 +178,29 @@ void OrderFormatter::write_text(const OrderEvent& event, const Decoded& decoded,
 }
 
 void OrderFormatter::write_json(const OrderEvent& event, const Decoded& decoded, std::string& out) {
-    out += "{\"index\":" + std::to_string(event.index) + ",\"time_ns\":" + std::to_string(event.time_ns);
-    append_json_text("time", base::utc_text(event.time_ns), out);
-    append_json_text("event", event.kind, out);
+    drivers::JsonText json(out);
+    json.raw('{');
+    json.key("index").number(event.index);
+    json.key("time_ns").number(event.time_ns);
+    json.key("time").text(base::utc_text(event.time_ns));
+    json.key("event").text(event.kind);
     for (const OrderEvent::Detail& detail : event.details) {
-        if (const auto* number = std::get_if<std::uint64_t>(&detail.value)) {
-            append_json_key(detail.key, out);
-            out += std::to_string(*number);
-        } else {
-            append_json_text(detail.key, std::get<std::string>(detail.value), out);
-        }
+        const auto* number = std::get_if<std::uint64_t>(&detail.value);
+        json.key(detail.key);
+        number != nullptr ? json.number(*number) : json.text(std::get<std::string>(detail.value));
     }
     if (event.bytes) {
-        append_json_key("length", out);
-        out += std::to_string(event.bytes->size());
-        append_json_text("message", chars_of_message(event), out);
-        out += ",\"hex\":\"";
-        base::append_hex(chars_of_message(event), out);
-        out += '"';
+        json.key("length").number(event.bytes->size());
+        json.key("message").text(chars_of_message(event));
+        json.key("hex").hex(chars_of_message(event));
     }
-    if (decoded.fields != nullptr) {
-        append_json_text("type", decoded.type, out);
-        append_json_key("fields", out);
-        out += compact_json(*decoded.fields);
+    if (!decoded.fields.empty()) {
+        json.key("type").text(decoded.type);
+        json.key("fields").raw(decoded.fields);
     } else if (!decoded.failure.empty()) {
-        append_json_text("undecoded", decoded.failure, out);
+        json.key("undecoded").text(decoded.failure);
     }
-    out += '}';
+    json.raw('}');
 }
 
 void OrderFormatter::write_csv(const OrderEvent& event, const Decoded& decoded, std::string& out) const {
@@ -239,10 +221,11 @@ void OrderFormatter::write_csv(const OrderEvent& event, const Decoded& decoded, 
     drivers::append_csv_text(decoded.type, out);
     out += ',';
     drivers::append_csv_text(decoded.failure, out);
+    const auto fields = nlohmann::ordered_json::parse(decoded.fields.empty() ? "{}" : decoded.fields);
     for (const std::string& column : field_columns_) {
         out += ',';
-        if (decoded.fields != nullptr && decoded.fields->contains(column)) {
-            append_csv_value(decoded.fields->at(column), out);
+        if (const auto field = fields.find(column); field != fields.end()) {
+            append_csv_value(*field, out);
         }
     }
 }

@@ -27,7 +27,7 @@ class OrderFormatter {
     /// What the schemas make of a message. Without schemas, and for other events, it is empty.
     struct Decoded {
         std::string type;
-        const nlohmann::ordered_json* fields = nullptr;
+        std::string_view fields;  ///< a JSON object
         std::string failure;
     };
     /// The fields last until the next call.

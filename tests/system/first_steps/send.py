@@ -28,6 +28,20 @@ class Send(DevTest):
         self.assertIn('cannot read the input after 0 lines', unread.stderr)
         self.assertEqual(self.send('alice', '-3'), 'alice has 0\n')
 
+    def test_a_window_keeps_the_order_and_tells_each_outcome(self):
+        self.dev('--', BANK)
+        count = 20_000
+        sent = self.lines(b'alice 1\n' * count, '--window', '1000000')
+        self.assertEqual((sent.returncode, sent.stdout.decode()), (0, ''.join(f'alice has {n + 1}\n' for n in range(count))))
+        stopped = self.lines(b'bob 1\nbob 1\n' + b'x' * (2 << 20) + b'\nbob 1\n', '--window', '8')
+        self.assertEqual((stopped.returncode, stopped.stdout), (3, b'bob has 1\nbob has 2\n'))
+        self.assertIn(b'line 3: refused', stopped.stderr)
+        # A program that waits for each answer gets it, although the window has room.
+        sender = self.start([TOOL, 'send', '--window', '8'], stdin=subprocess.PIPE)
+        for total in 3, 4:
+            sender.send('bob 1\n')
+            self.assertEqual(sender.await_line('bob', 60), f'bob has {total}\n')
+
     def test_brackets_arrive_as_they_were_typed(self):
         self.dev('--', BANK)
         self.assertEqual(self.send('["alice",1]', '5'), '["alice",1] has 5\n')

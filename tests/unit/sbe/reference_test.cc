@@ -51,9 +51,10 @@ void check_walks(const std::string& file, bool big_endian) {
         const auto length = sbe::walk(*resolved, bytes, visitor);
         REQUIRE_MESSAGE(length, (length ? "" : length.error().text()));
         CHECK(*length == bytes.size());
-        CHECK(visitor.message()["message"] == entry["name"]);
-        CHECK(visitor.message()["version"] == entry["version"]);
-        check_walked(visitor.message()["fields"], entry["fields"]);
+        const auto message = nlohmann::ordered_json::parse(std::string(visitor.open_message()) + '}');
+        CHECK(message["message"] == entry["name"]);
+        CHECK(message["version"] == entry["version"]);
+        check_walked(message["fields"], entry["fields"]);
     }
 }
 
