@@ -313,6 +313,24 @@ OfferResult Transport::finish_send(ExclusivePublication& publication, std::span<
     return result;
 }
 
+OfferManyResult Transport::send_many(
+    ExclusivePublication& publication, std::span<const std::span<const std::byte>> messages, Duration wait) {
+    OfferManyResult sent = publication.offer_many(messages);
+    while (!sent) {
+        sent.result = send(publication, messages[sent.count], wait);
+        if (!sent) {
+            break;
+        }
+        const OfferManyResult more = publication.offer_many(messages.subspan(++sent.count));
+        sent = {sent.count + more.count, sent.count == messages.size() ? sent.result : more.result};
+    }
+    // One flush sends only a burst of packets.
+    while (
+        !core_->is_in_handler && core_->driver != nullptr && core_->driver->flush() > 0 && core_->is_open()) {
+    }
+    return sent;
+}
+
 bool Transport::is_open() const {
     return core_->is_open();
 }

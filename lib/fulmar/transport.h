@@ -99,13 +99,18 @@ class Transport {
     /// errors: the time is up, or messages were not recorded. The text says how far they are durable.
     [[nodiscard]] Status flush(TopicWriter& topic, Duration wait = seconds(10));
 
-    /// Sends a message at once. While the stream has no subscriber or is back-pressured, the call polls and
-    /// retries for up to `wait`. Inside a handler it polls only the driver, so no handler is re-entered.
-    /// Returns the result of the last offer.
+    /// Sends a message at once, which costs a packet each time. While the stream has no subscriber or is
+    /// back-pressured, the call polls and retries for up to `wait`. Inside a handler it polls only the
+    /// driver, so no handler is re-entered. Returns the result of the last offer.
     [[gnu::always_inline]] OfferResult send(
         ExclusivePublication& publication, std::span<const std::byte> message, Duration wait = seconds(10)) {
         return finish_send(publication, message, wait, publication.offer(message));
     }
+
+    /// Sends each of `messages` as send() does, but lets them share packets. `wait` bounds each pause. If one
+    /// is not taken, the result says why, and how many were sent before it.
+    OfferManyResult send_many(ExclusivePublication& publication,
+        std::span<const std::span<const std::byte>> messages, Duration wait = seconds(10));
 
     /// Runs the driver, calls the handlers, and sends what was offered. If no message has arrived, it keeps
     /// polling for up to `wait`. Returns the number of frames read. A handler's exception propagates to the
