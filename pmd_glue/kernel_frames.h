@@ -13,7 +13,7 @@
 #include <span>
 
 #include "fulmar/result.h"
-#include "ring/spsc_pointer_ring.h"
+#include "ring/slot_ring.h"
 
 namespace fulmar::pmd_glue {
 
@@ -44,7 +44,7 @@ class KernelFrames {
     explicit KernelFrames(int fd) : fd_(fd) {}
 
     const int fd_;
-    ring::SpscPointerRing<KernelFrame> frames_{kCapacity};
+    ring::SpscSlotRing<KernelFrame> frames_{kCapacity};
 };
 
 }  // namespace fulmar::pmd_glue

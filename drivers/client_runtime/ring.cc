@@ -1,7 +1,7 @@
 #include "fulmar/ring.h"
 
 #include <algorithm>
-#include <atomic>
+#include <bit>
 #include <cerrno>
 #include <filesystem>
 #include <linux/mempolicy.h>
@@ -15,8 +15,6 @@
 
 #include "drivers/client_runtime/polling_thread.h"
 #include "pmd_glue/kernel_cpus.h"
-#include "ring/mpsc_byte_ring.h"
-#include "ring/spsc_byte_ring.h"
 
 namespace fulmar {
 namespace {
@@ -40,27 +38,26 @@ std::vector<std::size_t> numa_nodes_in(const std::string& folder) {
     return nodes;
 }
 
-/// The rings do not show their buffers, but a new ring's first record lies at the start of its buffer.
-std::byte* buffer_of_new(ring::SpscByteRing& records) {
-    std::byte* body = records.try_claim(0);
-    records.abort();
-    return body - ring::kByteRecordHeaderBytes;
-}
-
-std::byte* buffer_of_new(ring::MpscByteRing& records) {
-    const auto claim = records.try_claim(0);
-    records.abort(claim);
-    records.poll([](auto, auto) {});
-    return claim.body().data() - ring::kByteRecordHeaderBytes;
-}
-
-/// Leaves out the pages at both ends, which the buffer shares with the rest of the heap.
 std::span<std::byte> whole_pages_of(void* buffer, std::size_t length) {
     const auto page = static_cast<std::size_t>(::sysconf(_SC_PAGESIZE));
     if (std::align(page, page, buffer, length) == nullptr) {
         return {};
     }
     return {static_cast<std::byte*>(buffer), length / page * page};
+}
+
+Status refuse_ring(std::size_t size, const std::string& unit_and_why) {
+    return fail(ErrorCode::kGeneric, "cannot make a ring of " + std::to_string(size) + unit_and_why);
+}
+
+Status make_ring(
+    std::size_t capacity, const std::string& unit, const std::function<void(std::size_t)>& make) {
+    try {
+        make(capacity);
+        return Done{};
+    } catch (const std::bad_alloc&) {
+        return refuse_ring(capacity, unit + ": the process gets no such memory: choose a smaller capacity");
+    }
 }
 
 }  // namespace
@@ -80,102 +77,33 @@ Result<PinnedCpu> pin_thread(int cpu) {
     return PinnedCpu{.cpu = core->cpu(), .is_shared = core->is_shared()};
 }
 
-template <Producers kProducers>
-class RecordRing<kProducers>::Core {
-  public:
-    explicit Core(std::size_t capacity)
-        : records(capacity), pages(whole_pages_of(buffer_of_new(records), capacity)) {}
-    /// The pages go back to the heap, whose next user must not inherit the binding.
-    ~Core() {
-        if (is_bound) {
-            (void)::syscall(SYS_mbind, pages.data(), pages.size(), long{MPOL_DEFAULT}, nullptr, 0L, 0L);
-        }
+Status ring::make_for_bytes(std::size_t bytes, const std::function<void(std::size_t)>& make) {
+    if (!std::has_single_bit(bytes) || bytes < kRingBytesMin || bytes > kRingBytesMax) {
+        return refuse_ring(bytes, " bytes: its capacity must be a power of two from 64 to 2^30");
     }
-
-    std::conditional_t<kProducers == Producers::kOne, ring::SpscByteRing, ring::MpscByteRing> records;
-    // The ring is padded to whole cache lines, so no producer reads the line of these.
-    const std::span<std::byte> pages;
-    std::atomic<bool> is_bound = false;
-    const std::byte* in_handler = nullptr;  ///< the record that a handler has
-};
-
-template <Producers kProducers>
-RecordRing<kProducers>::RecordRing(std::unique_ptr<Core> core) : core_(std::move(core)) {}
-template <Producers kProducers>
-RecordRing<kProducers>::RecordRing(RecordRing&&) noexcept = default;
-template <Producers kProducers>
-RecordRing<kProducers>& RecordRing<kProducers>::operator=(RecordRing&&) noexcept = default;
-template <Producers kProducers>
-RecordRing<kProducers>::~RecordRing() = default;
-
-template <Producers kProducers>
-Result<RecordRing<kProducers>> RecordRing<kProducers>::create(std::size_t capacity_bytes) {
-    const std::string what = "cannot make a ring of " + std::to_string(capacity_bytes) + " bytes: ";
-    if (!std::has_single_bit(capacity_bytes) || capacity_bytes < kRingBytesMin ||
-        capacity_bytes > kRingBytesMax) {
-        return fail(ErrorCode::kGeneric, what + "its capacity must be a power of two from 64 to 2^30");
-    }
-    try {
-        return RecordRing(std::make_unique<Core>(capacity_bytes));
-    } catch (const std::bad_alloc&) {
-        return fail(ErrorCode::kGeneric, what + "the process gets no such memory: choose a smaller capacity");
-    }
+    return make_ring(bytes, " bytes", make);
 }
 
-template <Producers kProducers>
-Result<RecordRing<kProducers>> RecordRing<kProducers>::create_for(std::size_t count, std::size_t length) {
-    const std::size_t each = ring::byte_record_bytes(length);
-    // The padding at the buffer's end takes less than one more record.
-    const std::size_t count_max = std::max<std::size_t>(kRingBytesMax / each, 1) - 1;
+Status ring::make_for_values(
+    std::size_t count, std::size_t value_bytes, const std::function<void(std::size_t)>& make) {
+    const std::size_t count_max = kRingBytesMax / byte_record_bytes(value_bytes);
     if (count == 0 || count > count_max) {
-        return fail(ErrorCode::kGeneric, "cannot make a ring of " + std::to_string(count) +
-                                             " values: it needs room for one, and has at most 2^30 bytes: "
-                                             "choose a count from 1 to " +
-                                             std::to_string(count_max));
+        return refuse_ring(
+            count, " values: it needs room for one, and they may take 2^30 bytes: choose a count from 1 to " +
+                       std::to_string(count_max));
     }
-    return create(std::max(std::bit_ceil((count + 1) * each), kRingBytesMin));
+    return make_ring(std::bit_ceil(count), " values", make);
 }
 
-template <Producers kProducers>
-WriteResult RecordRing<kProducers>::try_write(std::span<const std::byte> record, std::int32_t type) {
-    if (record.size() > max_record_length()) [[unlikely]] {
-        return WriteResult::kTooLong;
-    }
-    if (type < 0) [[unlikely]] {
-        return WriteResult::kNegativeType;
-    }
-    return core_->records.try_write(record, type) ? WriteResult::kOk : WriteResult::kFull;
-}
+ring::Pages::Pages(std::span<std::byte> memory) : pages_(whole_pages_of(memory.data(), memory.size())) {}
 
-template <Producers kProducers>
-int RecordRing<kProducers>::poll_with(Callback callback, void* context, int limit) {
-    Core& core = *core_;
-    if (core.in_handler != nullptr || limit <= 0) [[unlikely]] {
-        return 0;
-    }
-    const auto deliver = [&](std::int32_t type, std::span<const std::byte> record) {
-        core.in_handler = record.data();
-        callback(context, record, type);
-        core.in_handler = nullptr;
-    };
-    try {
-        return static_cast<int>(core.records.poll(deliver, static_cast<std::size_t>(limit)));
-    } catch (...) {
-        // The ring would deliver this record again, and an SPSC ring also some before it. Those are skipped.
-        const auto skip = [&core](std::int32_t, std::span<const std::byte> record) {
-            if (record.data() == core.in_handler) {
-                core.in_handler = nullptr;
-            }
-        };
-        while (core.in_handler != nullptr) {
-            core.records.poll(skip, 1);
-        }
-        throw;
+ring::Pages::~Pages() {
+    if (is_bound_) {
+        (void)::syscall(SYS_mbind, pages_.data(), pages_.size(), long{MPOL_DEFAULT}, nullptr, 0L, 0L);
     }
 }
 
-template <Producers kProducers>
-Status RecordRing<kProducers>::bind_memory(int cpu) {
+Status ring::Pages::bind(int cpu) {
     if (cpu == kAnyCpu) {
         return Done{};
     }
@@ -185,15 +113,15 @@ Status RecordRing<kProducers>::bind_memory(int cpu) {
             what + "it does not exist: pass one that `lscpu` lists, or the one that pin_thread() returns");
     }
     const auto nodes = numa_nodes_in("cpu/cpu" + std::to_string(cpu));
-    if (nodes.empty() || core_->pages.empty()) {
+    if (nodes.empty() || pages_.empty()) {
         return Done{};
     }
     std::vector<std::uint64_t> mask(nodes.front() / 64 + 1);
     mask.back() = std::uint64_t{1} << (nodes.front() % 64);
-    core_->is_bound = true;
+    is_bound_ = true;
     // The kernel reads one bit less than it is told. Users' programs link no libnuma.
-    const long result = ::syscall(SYS_mbind, core_->pages.data(), core_->pages.size(), long{MPOL_BIND},
-        mask.data(), mask.size() * 64 + 1, long{MPOL_MF_MOVE | MPOL_MF_STRICT});
+    const long result = ::syscall(SYS_mbind, pages_.data(), pages_.size(), long{MPOL_BIND}, mask.data(),
+        mask.size() * 64 + 1, long{MPOL_MF_MOVE | MPOL_MF_STRICT});
     const int error = errno;
     // A container may forbid the call, which does no harm on a machine with one node.
     if (result != 0 && numa_nodes_in("node").size() > 1) {
@@ -203,13 +131,5 @@ Status RecordRing<kProducers>::bind_memory(int cpu) {
     }
     return Done{};
 }
-
-template <Producers kProducers>
-std::size_t RecordRing<kProducers>::max_record_length() const {
-    return core_->records.body_length_max();
-}
-
-template class RecordRing<Producers::kOne>;
-template class RecordRing<Producers::kMany>;
 
 }  // namespace fulmar

@@ -13,7 +13,7 @@
 
 #include "base/statistic.h"
 #include "port/packet_port.h"
-#include "ring/spsc_pointer_ring.h"
+#include "ring/slot_ring.h"
 
 struct rte_mbuf;
 
@@ -68,7 +68,7 @@ class PacketRelay {
         return has_claimed_.load(std::memory_order_relaxed);  // relaxed: a flag alone
     }
     /// A cheap hint for an idle poll. Its loads are relaxed, and a take then acquires the packets.
-    [[nodiscard]] bool has_packets() const { return (received_.size_approx() | to_send_.size_approx()) != 0; }
+    [[nodiscard]] bool has_packets() const { return (received_.depth() | to_send_.depth()) != 0; }
     std::size_t take(std::span<HandedPacket> out) { return received_.pop_burst(out); }
     std::size_t take_to_send(std::span<rte_mbuf*> out) { return to_send_.pop_burst(out); }
     [[nodiscard]] bool link_up() const {
@@ -82,8 +82,8 @@ class PacketRelay {
 
   private:
     // The rings order what they carry; nothing else is shared but statistics and flags.
-    ring::SpscPointerRing<HandedPacket> received_{kCapacity};
-    ring::SpscPointerRing<rte_mbuf*> to_send_{kCapacity};
+    ring::SpscSlotRing<HandedPacket> received_{kCapacity};
+    ring::SpscSlotRing<rte_mbuf*> to_send_{kCapacity};
     std::array<HandedPacket, kBurst> burst_{};
     std::size_t burst_count_ = 0;
     std::uint64_t handed_ = 0;

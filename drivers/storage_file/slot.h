@@ -3,7 +3,7 @@
 #pragma once
 
 #include "port/storage.h"
-#include "ring/spsc_pointer_ring.h"
+#include "ring/slot_ring.h"
 
 namespace fulmar::drivers {
 
@@ -31,6 +31,6 @@ struct SlotList {
     }
 };
 
-using SlotRing = ring::SpscPointerRing<StorageSlot*>;
+using SlotRing = ring::SpscSlotRing<StorageSlot*>;
 
 }  // namespace fulmar::drivers

@@ -10,8 +10,8 @@
 #include "fulmar/time.h"
 #include "observe/counters.h"
 #include "port/endpoint.h"
+#include "ring/slot_ring.h"
 #include "ring/spsc_byte_ring.h"
-#include "ring/spsc_pointer_ring.h"
 #include "wire/frame.h"
 
 namespace fulmar::transport {
@@ -151,11 +151,11 @@ struct ReceiverWithoutSpace {
 inline constexpr Duration kRefusalReportInterval = seconds(1);
 inline constexpr std::size_t kAgentQueueCapacity = 1024;
 inline constexpr std::size_t kSenderEventQueueBytes = 64 * 1024;
-using SenderQueue = ring::SpscPointerRing<SenderCommand>;
-using ReceiverQueue = ring::SpscPointerRing<ReceiverCommand>;
-using ImageRequestQueue = ring::SpscPointerRing<ImageRequest>;
+using SenderQueue = ring::SpscSlotRing<SenderCommand>;
+using ReceiverQueue = ring::SpscSlotRing<ReceiverCommand>;
+using ImageRequestQueue = ring::SpscSlotRing<ImageRequest>;
 /// sender or receiver -> conductor, of a plain driver: the peer at this address wants sealed packets.
-using SealedPeerQueue = ring::SpscPointerRing<port::Endpoint>;
+using SealedPeerQueue = ring::SpscSlotRing<port::Endpoint>;
 using SenderEventQueue = ring::SpscByteRing;
 
 }  // namespace fulmar::agent

@@ -8,7 +8,7 @@
 #include <cstddef>
 #include <cstdint>
 
-#include "ring/spsc_pointer_ring.h"
+#include "ring/slot_ring.h"
 #include "transport/image.h"
 
 namespace fulmar::agent {
@@ -44,7 +44,7 @@ class LossBridge final : public transport::LossObserver {
     }
 
   private:
-    ring::SpscPointerRing<Loss> queue_{kCapacity};
+    ring::SpscSlotRing<Loss> queue_{kCapacity};
     Loss carried_;  // the receiver's own
 };
 

@@ -261,7 +261,7 @@ int ReceiveEndpoints::reap_destinations(ReceiveChannelEndpoint& endpoint) {
         ReceiveTransport& transport = *endpoint.transports[i];
         // SYNC(transport.released): acquire; pairs with the receiver's release after removal.
         if (transport.removing && transport.released.load(std::memory_order_acquire) &&
-            requests_.size_approx() == 0 && transport.images_awaited == 0) {
+            requests_.depth() == 0 && transport.images_awaited == 0) {
             close_transport(services_, transport);
             endpoint.transports.erase(endpoint.transports.begin() + static_cast<std::ptrdiff_t>(i));
             ++work;
@@ -298,7 +298,7 @@ int ReceiveEndpoints::reap(Instant now) {
         services_.to_receiver.send(command);
     };
     const auto free = [this](ReceiveChannelEndpoint& endpoint) {
-        if (requests_.size_approx() != 0) {
+        if (requests_.depth() != 0) {
             return false;  // The receiver's last requests may still name the endpoint.
         }
         FULMAR_SIM_ASSERT(

@@ -26,7 +26,7 @@
 #include "port/packet_port.h"
 #include "port/resolver.h"
 #include "port/workers.h"
-#include "ring/spsc_pointer_ring.h"
+#include "ring/slot_ring.h"
 
 namespace fulmar::agent {
 
@@ -79,7 +79,7 @@ struct ResourceTask {
 };
 
 inline constexpr std::size_t kResourceQueueCapacity = 1024;
-using ResourceQueue = ring::SpscPointerRing<ResourceTask*>;
+using ResourceQueue = ring::SpscSlotRing<ResourceTask*>;
 
 struct ResourceContext {
     ResourceQueue* requests = nullptr;

@@ -6,7 +6,7 @@
 #include <cstddef>
 #include <deque>
 
-#include "ring/spsc_pointer_ring.h"
+#include "ring/slot_ring.h"
 
 namespace fulmar::archive {
 
@@ -32,7 +32,7 @@ class Link {
     [[nodiscard]] bool receive(T& value) { return ring_.try_pop(value); }
 
   private:
-    ring::SpscPointerRing<T> ring_{kCapacity};
+    ring::SpscSlotRing<T> ring_{kCapacity};
     std::deque<T> waiting_;
 };
 

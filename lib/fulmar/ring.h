@@ -9,11 +9,9 @@
 /// thread may use a ring while it is moved or destroyed, or after it was moved from.
 #pragma once
 
-#include <array>
-#include <bit>
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
-#include <cstring>
 #include <memory>
 #include <span>
 #include <type_traits>
@@ -21,6 +19,10 @@
 
 #include "fulmar/cpu.h"
 #include "fulmar/result.h"
+#include "ring/mpsc_byte_ring.h"
+#include "ring/placement.h"
+#include "ring/slot_ring.h"
+#include "ring/spsc_byte_ring.h"
 
 namespace fulmar {
 
@@ -57,16 +59,41 @@ class RecordRing {
   public:
     /// A record takes its length and 8 bytes, rounded up to a multiple of 8.
     /// errors: ErrorCode::kGeneric unless the capacity is a power of two from 64 to 2^30, or without memory.
-    [[nodiscard]] static Result<RecordRing> create(std::size_t capacity_bytes);
-
-    /// Takes over the other's records.
-    RecordRing(RecordRing&&) noexcept;
-    /// Frees this ring, and takes over the other's records.
-    RecordRing& operator=(RecordRing&&) noexcept;
-    ~RecordRing();
+    [[nodiscard]] static Result<RecordRing> create(std::size_t capacity_bytes) {
+        RecordRing made;
+        FULMAR_TRY_VOID(ring::make_for_bytes(
+            capacity_bytes, [&made](std::size_t bytes) { made.core_ = std::make_unique<Core>(bytes); }));
+        return made;
+    }
 
     /// Copies the record into the ring.
-    WriteResult try_write(std::span<const std::byte> record, std::int32_t type = 0);
+    WriteResult try_write(std::span<const std::byte> record, std::int32_t type = 0) {
+        return try_write_in_place(record.size(), Copy{record}, type);
+    }
+
+    /// Calls fill(std::span<std::byte> record) to write a record of this length in the ring itself. With many
+    /// producers `fill` must be noexcept. With one, its exception leaves the ring unchanged.
+    template <class Fill>
+    WriteResult try_write_in_place(std::size_t length, Fill&& fill, std::int32_t type = 0) {
+        const WriteResult result = stage(length, fill, type);
+        if (result == WriteResult::kOk) {
+            publish();
+        }
+        return result;
+    }
+
+    /// Writes records until one is refused, and returns how many it has written. try_write() tells the
+    /// reason.
+    [[nodiscard]] std::size_t try_write_many(
+        std::span<const std::span<const std::byte>> records, std::int32_t type = 0) {
+        const auto refused = std::ranges::find_if(records, [&](std::span<const std::byte> record) {
+            return stage(record.size(), Copy{record}, type) != WriteResult::kOk;
+        });
+        if (refused != records.begin()) {
+            publish();
+        }
+        return static_cast<std::size_t>(refused - records.begin());
+    }
 
     /// Calls handler(std::span<const std::byte> record, std::int32_t type) for up to `limit` records, oldest
     /// first, and returns how many. The record is aligned to 8 bytes, and is valid only during the call.
@@ -74,31 +101,67 @@ class RecordRing {
     /// A poll of this ring from its own handler returns 0.
     template <class Handler>
     int poll(Handler&& handler, int limit) {
-        auto call = [&](std::span<const std::byte> record, std::int32_t type) { handler(record, type); };
-        const Callback callback = [](void* context, std::span<const std::byte> record, std::int32_t type) {
-            (*static_cast<decltype(call)*>(context))(record, type);
+        const auto call = [&handler](std::int32_t type, std::span<const std::byte> record) {
+            handler(record, type);
         };
-        return poll_with(callback, &call, limit);
+        return core_->poll_once(limit, [&](std::size_t most) { return core_->ring.poll(call, most); });
     }
+
+    /// The bytes that unread records take. It is exact while nobody writes or polls.  threads: any.
+    [[nodiscard]] std::size_t depth() const { return core_->ring.depth(); }
+    /// The highest depth so far. It may be too low by a sixteenth of the capacity, and it is the capacity
+    /// once a write has found the ring full.  threads: any.
+    [[nodiscard]] std::size_t highest_depth() const { return std::max(core_->ring.highest_depth(), depth()); }
 
     /// Moves the ring's whole pages to the NUMA node of a processor, and keeps them there. kAnyCpu changes
     /// nothing. The ring still works after an error.
     /// threads: any, also while others use the ring.
     /// errors: ErrorCode::kGeneric if the processor does not exist, or the system refuses.
-    [[nodiscard]] Status bind_memory(int cpu);
+    [[nodiscard]] Status bind_memory(int cpu) { return core_->pages.bind(cpu); }
 
     /// The longest record has half the capacity, less 8 bytes.
-    [[nodiscard]] std::size_t max_record_length() const;
+    [[nodiscard]] std::size_t max_record_length() const { return core_->ring.body_length_max(); }
 
   private:
-    class Core;
-    using Callback = void (*)(void*, std::span<const std::byte>, std::int32_t);
-    template <class, Producers>
-    friend class ValueRing;
+    static constexpr bool kHasOne = kProducers == Producers::kOne;
+    using Core = ring::Placed<std::conditional_t<kHasOne, ring::SpscByteRing, ring::MpscByteRing>>;
 
-    explicit RecordRing(std::unique_ptr<Core> core);
-    [[nodiscard]] static Result<RecordRing> create_for(std::size_t count, std::size_t length);
-    int poll_with(Callback callback, void* context, int limit);
+    struct Copy {
+        void operator()(std::span<std::byte> to) const noexcept { std::ranges::copy(from, to.begin()); }
+        std::span<const std::byte> from;
+    };
+
+    RecordRing() = default;
+
+    /// The record of a single producer is visible only after publish().
+    template <class Fill>
+    WriteResult stage(std::size_t length, Fill&& fill, std::int32_t type) {
+        static_assert(kHasOne || std::is_nothrow_invocable_v<Fill&, std::span<std::byte>>,
+            "an exception in `fill` would block the other producers' records for good: declare it noexcept");
+        if (length > max_record_length() || type < 0) [[unlikely]] {
+            return length > max_record_length() ? WriteResult::kTooLong : WriteResult::kNegativeType;
+        }
+        const auto claim = core_->ring.try_claim(length, type);
+        if constexpr (kHasOne) {
+            if (claim == nullptr) {
+                return WriteResult::kFull;
+            }
+            fill(std::span<std::byte>(claim, length));
+            core_->ring.stage();
+        } else {
+            if (!claim.valid()) {
+                return WriteResult::kFull;
+            }
+            fill(claim.body());
+            core_->ring.commit(claim);
+        }
+        return WriteResult::kOk;
+    }
+    void publish() {
+        if constexpr (kHasOne) {
+            core_->ring.publish();
+        }
+    }
 
     std::unique_ptr<Core> core_;
 };
@@ -113,38 +176,53 @@ class ValueRing {
     /// The ring has room for at least `count` values.
     /// errors: ErrorCode::kGeneric if the count is 0 or needs more than 2^30 bytes, or without memory.
     [[nodiscard]] static Result<ValueRing> create(std::size_t count) {
-        FULMAR_TRY(records, RecordRing<kProducers>::create_for(count, sizeof(Bytes)));
-        return ValueRing(std::move(records));
+        ValueRing made;
+        // NOLINTNEXTLINE(bugprone-sizeof-expression): a value may be a pointer
+        FULMAR_TRY_VOID(ring::make_for_values(
+            count, sizeof(T), [&made](std::size_t slots) { made.core_ = std::make_unique<Core>(slots); }));
+        return made;
     }
 
     /// Returns false if the ring is full.
-    [[nodiscard]] bool try_write(const T& value) {
-        return records_.try_write(std::as_bytes(std::span(std::addressof(value), 1))) == WriteResult::kOk;
+    [[nodiscard]] bool try_write(const T& value) { return core_->ring.try_push(value); }
+
+    /// Writes the first values that fit, and returns how many. The consumer gets them without others between.
+    /// It costs less than single writes.
+    [[nodiscard]] std::size_t try_write_many(std::span<const T> values) {
+        return core_->ring.push_burst(values);
+    }
+
+    /// Calls fill(T&) for up to `count` values in the ring itself, and returns how many. `fill` must set the
+    /// whole value. With many producers it must be noexcept. With one, its exception writes no value.
+    template <class Fill>
+    [[nodiscard]] std::size_t try_write_in_place(std::size_t count, Fill&& fill) {
+        static_assert(kProducers == Producers::kOne || std::is_nothrow_invocable_v<Fill&, T&>,
+            "an exception in `fill` would block the other producers' values for good: declare it noexcept");
+        return core_->ring.push_in_place(std::min<std::size_t>(count, UINT32_MAX), fill);
     }
 
     /// Calls handler(const T&) for up to `limit` values, oldest first, and returns how many.
     template <class Handler>
     int poll(Handler&& handler, int limit) {
-        const auto on_record = [&handler](std::span<const std::byte> record, std::int32_t) {
-            // T may need more alignment than a record has.
-            Bytes bytes;
-            std::memcpy(bytes.data(), record.data(), bytes.size());
-            const T value = std::bit_cast<T>(bytes);
-            handler(value);
-        };
-        return records_.poll(on_record, limit);
+        return core_->poll_once(
+            limit, [&](std::size_t most) { return core_->ring.pop_in_place(most, handler); });
     }
 
+    /// How many values the ring can hold.
+    [[nodiscard]] std::size_t capacity() const { return core_->ring.capacity(); }
+    /// The number of unread values. It is exact while nobody writes or polls.  threads: any.
+    [[nodiscard]] std::size_t depth() const { return core_->ring.depth(); }
+    /// See RecordRing::highest_depth().
+    [[nodiscard]] std::size_t highest_depth() const { return std::max(core_->ring.highest_depth(), depth()); }
     /// See RecordRing::bind_memory().
-    [[nodiscard]] Status bind_memory(int cpu) { return records_.bind_memory(cpu); }
+    [[nodiscard]] Status bind_memory(int cpu) { return core_->pages.bind(cpu); }
 
   private:
-    // NOLINTNEXTLINE(bugprone-sizeof-expression): a value may be a pointer
-    using Bytes = std::array<std::byte, sizeof(T)>;
+    using Core = ring::Placed<ring::SlotRing<T, kProducers == Producers::kMany>>;
 
-    explicit ValueRing(RecordRing<kProducers> records) : records_(std::move(records)) {}
+    ValueRing() = default;
 
-    RecordRing<kProducers> records_;
+    std::unique_ptr<Core> core_;
 };
 
 /// A ring of records with one writer.

@@ -3,11 +3,11 @@
 /// threads: stateless.
 #pragma once
 
+#include <algorithm>
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
 #include <cstring>
-#include <memory>
 #include <new>
 
 #include "base/assert.h"
@@ -35,42 +35,24 @@ struct Memory {
     static void zero(std::byte* at, std::size_t length) { std::memset(at, 0, length); }
 };
 
-/// Zeroed bytes on a cache-line boundary, allocated once.  threads: immutable after construction.
+/// Zeroed bytes that begin at least on a cache line.  threads: immutable after construction.
 class AlignedBytes {
   public:
-    explicit AlignedBytes(std::size_t length)
-        : bytes_(static_cast<std::byte*>(::operator new(length, kAlignment))) {
+    explicit AlignedBytes(std::size_t length, std::size_t alignment = 1)
+        : alignment_{std::max(alignment, kWriterSpacingBytes)},
+          bytes_(static_cast<std::byte*>(::operator new(length, alignment_))) {
         // Also touches each page, so that the data path takes no first-use fault.
-        std::memset(bytes_.get(), 0, length);
+        std::memset(bytes_, 0, length);
     }
-    [[nodiscard]] std::byte* data() const { return bytes_.get(); }
+    ~AlignedBytes() { ::operator delete(bytes_, alignment_); }
+    AlignedBytes(const AlignedBytes&) = delete;
+    AlignedBytes& operator=(const AlignedBytes&) = delete;
+
+    [[nodiscard]] std::byte* data() const { return bytes_; }
 
   private:
-    static constexpr std::align_val_t kAlignment{kWriterSpacingBytes};
-    struct Deleter {
-        void operator()(std::byte* bytes) const { ::operator delete(bytes, kAlignment); }
-    };
-    std::unique_ptr<std::byte, Deleter> bytes_;
-};
-
-/// A ring's slots, value-initialised, beginning on a cache line.  threads: immutable after construction.
-template <class Slot>
-class AlignedSlots {
-  public:
-    // NOLINTNEXTLINE(bugprone-sizeof-expression): a slot may hold a pointer
-    explicit AlignedSlots(std::size_t count) : bytes_(count * sizeof(Slot)), count_(count) {
-        static_assert(alignof(Slot) <= kWriterSpacingBytes);
-        std::uninitialized_value_construct_n(data(), count);
-    }
-    ~AlignedSlots() { std::destroy_n(data(), count_); }
-    AlignedSlots(const AlignedSlots&) = delete;
-    AlignedSlots& operator=(const AlignedSlots&) = delete;
-
-    [[nodiscard]] Slot* data() const { return static_cast<Slot*>(static_cast<void*>(bytes_.data())); }
-
-  private:
-    AlignedBytes bytes_;
-    std::size_t count_;
+    const std::align_val_t alignment_;
+    std::byte* const bytes_;
 };
 
 /// A ring's size is our own choice, never input: a wrong one is a bug.

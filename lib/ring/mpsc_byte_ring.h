@@ -21,8 +21,10 @@
 
 #include "base/assert.h"
 #include "base/bytes.h"
+#include "base/finally.h"
 #include "ring/byte_record.h"
 #include "ring/memory.h"
+#include "ring/room.h"
 
 namespace fulmar::ring {
 
@@ -48,7 +50,7 @@ class BasicMpscByteRing {
 
     /// units: bytes.
     explicit BasicMpscByteRing(std::size_t capacity)
-        : buffer_(checked_capacity(capacity, kCapacityBytesMin)), capacity_(capacity) {}
+        : buffer_(checked_capacity(capacity, kCapacityBytesMin)), capacity_(capacity), room_(capacity) {}
 
     BasicMpscByteRing(const BasicMpscByteRing&) = delete;
     BasicMpscByteRing& operator=(const BasicMpscByteRing&) = delete;
@@ -63,12 +65,13 @@ class BasicMpscByteRing {
         for (;;) {
             const std::size_t to_end = capacity_ - offset_of(tail);
             const std::size_t padding = needed <= to_end ? 0 : to_end;
-            if (!has_room(tail, padding + needed)) [[unlikely]] {
+            const std::uint64_t end = tail + padding + needed;
+            if (room_.up_to(end) != end) [[unlikely]] {
                 return {};
             }
             // relaxed: the tail only hands out space; the record's header orders the data.
             if (tail_.compare_exchange_weak(
-                    tail, tail + padding + needed, std::memory_order_relaxed, std::memory_order_relaxed)) {
+                    tail, end, std::memory_order_relaxed, std::memory_order_relaxed)) {
                 if (padding != 0) [[unlikely]] {
                     publish(at(tail), {static_cast<std::uint32_t>(padding), kPaddingType});
                 }
@@ -100,14 +103,22 @@ class BasicMpscByteRing {
     }
 
     /// Calls handler(type, body) for up to `limit` records in the order of their claims; returns how many.
-    /// The body is the ring's memory, valid during the call; the handler must not poll this ring. threads:
-    /// consumer.
+    /// The body is the ring's memory, valid during the call; the handler must not poll this ring. If it
+    /// throws, its record counts as read.  threads: consumer.
     template <class Handler>
     std::size_t poll(Handler&& handler, std::size_t limit = std::numeric_limits<std::size_t>::max()) {
         std::size_t count = 0;
-        std::uint64_t handed_back = head_own_;
+        std::uint64_t handed_back = head_;
+        const base::Finally finish([&] {
+            if (head_ != handed_back) {
+                room_.hand_back(head_);
+            }
+        });
         while (count < limit) {
-            std::byte* record = at(head_own_);
+            if (head_ - handed_back >= capacity_ / kPortionsPerLap) [[unlikely]] {
+                room_.hand_back(handed_back = head_);
+            }
+            std::byte* record = at(head_);
             // SYNC(mpsc_byte.header): acquire; pairs with publish.
             const auto header =
                 unpack_header(Access::template load<std::uint64_t>(record, std::memory_order_acquire));
@@ -115,22 +126,15 @@ class BasicMpscByteRing {
                 break;
             }
             const std::size_t taken = base::align_up<std::size_t>(header.length, kByteRecordAlignment);
+            head_ += taken;
+            // Old bytes must not be taken for a header by the lap after this one.
+            const base::Finally clean([record, taken] { Access::zero(record, taken); });
             if (header.type >= 0) [[likely]] {
                 const std::size_t length = header.length - kByteRecordHeaderBytes;
                 Access::on_read(record + kByteRecordHeaderBytes, length);
                 handler(header.type, std::span<const std::byte>(record + kByteRecordHeaderBytes, length));
                 ++count;
             }
-            // Old bytes must not be taken for a header by the lap after this one.
-            Access::zero(record, taken);
-            head_own_ += taken;
-            if (head_own_ - handed_back >= capacity_ / kPortionsPerLap) [[unlikely]] {
-                hand_back();
-                handed_back = head_own_;
-            }
-        }
-        if (head_own_ != handed_back) {
-            hand_back();
         }
         return count;
     }
@@ -139,6 +143,11 @@ class BasicMpscByteRing {
     [[nodiscard]] std::size_t capacity() const { return capacity_; }
     [[nodiscard]] std::size_t body_length_max() const { return capacity_ / 2 - kByteRecordHeaderBytes; }
 
+    /// These count claimed bytes, with their padding. See Room.
+    [[nodiscard]] std::size_t depth() const { return room_.depth(tail_); }
+    [[nodiscard]] std::size_t highest_depth() const { return room_.highest_depth(); }
+    [[nodiscard]] std::span<std::byte> memory() const { return {buffer_.data(), capacity_}; }
+
   private:
     using Access = Memory<Atom>;
     static constexpr std::size_t kPortionsPerLap = 8;
@@ -146,32 +155,9 @@ class BasicMpscByteRing {
     [[nodiscard]] std::size_t offset_of(std::uint64_t position) const { return position & (capacity_ - 1); }
     [[nodiscard]] std::byte* at(std::uint64_t position) const { return buffer_.data() + offset_of(position); }
 
-    /// A stale tail may lie behind the head; then the answer is yes and the exchange fails.
-    [[nodiscard]] bool has_room(std::uint64_t tail, std::size_t needed) {
-        // SYNC(mpsc_byte.head_cache): acquire; another producer may have learned the head, and the consumer's
-        // zeroing must come before our writing for us too.
-        if (fits(tail, needed, head_cache_.load(std::memory_order_acquire))) [[likely]] {
-            return true;
-        }
-        // SYNC(mpsc_byte.head): acquire; pairs with hand_back.
-        const std::uint64_t head = head_.load(std::memory_order_acquire);
-        // SYNC(mpsc_byte.head_cache): release; pairs with the acquire above.
-        head_cache_.store(head, std::memory_order_release);
-        return fits(tail, needed, head);
-    }
-
-    [[nodiscard]] bool fits(std::uint64_t tail, std::size_t needed, std::uint64_t head) const {
-        return static_cast<std::int64_t>(tail + needed - head) <= static_cast<std::int64_t>(capacity_);
-    }
-
     static void publish(std::byte* record, ByteRecordHeader header) {
         // SYNC(mpsc_byte.header): release; publishes the body to poll.
         Access::template store<std::uint64_t>(record, pack_header(header), std::memory_order_release);
-    }
-
-    void hand_back() {
-        // SYNC(mpsc_byte.head): release; reads and zeroing are over before try_claim reuses the space.
-        head_.store(head_own_, std::memory_order_release);
     }
 
     const AlignedBytes buffer_;
@@ -179,12 +165,9 @@ class BasicMpscByteRing {
 
     // Producers write.
     alignas(kWriterSpacingBytes) Atom<std::uint64_t> tail_{0};
-    // Producers write, seldom; apart from the tail, whose line moves with each claim.
-    alignas(kWriterSpacingBytes) Atom<std::uint64_t> head_cache_{0};
     // The consumer's own.
-    alignas(kWriterSpacingBytes) std::uint64_t head_own_ = 0;
-    // Consumer writes, producers read when the ring looks full.
-    alignas(kWriterSpacingBytes) Atom<std::uint64_t> head_{0};
+    alignas(kWriterSpacingBytes) std::uint64_t head_ = 0;
+    Room<true, Atom> room_;
 };
 
 using MpscByteRing = BasicMpscByteRing<>;

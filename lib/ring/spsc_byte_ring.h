@@ -21,8 +21,10 @@
 
 #include "base/assert.h"
 #include "base/bytes.h"
+#include "base/finally.h"
 #include "ring/byte_record.h"
 #include "ring/memory.h"
+#include "ring/room.h"
 
 namespace fulmar::ring {
 
@@ -33,7 +35,7 @@ class BasicSpscByteRing {
 
     /// units: bytes.
     explicit BasicSpscByteRing(std::size_t capacity)
-        : buffer_(checked_capacity(capacity, kCapacityBytesMin)), capacity_(capacity) {}
+        : buffer_(checked_capacity(capacity, kCapacityBytesMin)), capacity_(capacity), room_(capacity) {}
 
     BasicSpscByteRing(const BasicSpscByteRing&) = delete;
     BasicSpscByteRing& operator=(const BasicSpscByteRing&) = delete;
@@ -46,7 +48,7 @@ class BasicSpscByteRing {
         const std::size_t needed = byte_record_bytes(body_length);
         const std::size_t to_end = capacity_ - offset_of(next_tail_);
         const std::size_t padding = needed <= to_end ? 0 : to_end;
-        if (!has_room(padding + needed)) [[unlikely]] {
+        if (const std::uint64_t end = next_tail_ + padding + needed; room_.up_to(end) != end) [[unlikely]] {
             return nullptr;
         }
         std::uint64_t begin = next_tail_;
@@ -102,7 +104,8 @@ class BasicSpscByteRing {
     }
 
     /// Calls handler(type, body) for up to `limit` records, oldest first; returns how many. The body is the
-    /// ring's memory, valid during the call; the handler must not poll this ring.  threads: consumer.
+    /// ring's memory, valid during the call; the handler must not poll this ring. If it throws, its record
+    /// counts as read.  threads: consumer.
     template <class Handler>
     std::size_t poll(Handler&& handler, std::size_t limit = std::numeric_limits<std::size_t>::max()) {
         // SYNC(spsc_byte.tail): acquire; pairs with publish. Once per batch; so there is nothing to cache.
@@ -110,24 +113,26 @@ class BasicSpscByteRing {
         std::size_t count = 0;
         std::uint64_t head = next_head_;
         std::uint64_t handed_back = head;
+        const base::Finally finish([&] {
+            if (head != handed_back) {
+                hand_back(head);
+            }
+        });
         while (head != tail && count < limit) {
             const std::byte* record = buffer_.data() + offset_of(head);
             Access::on_read(record, kByteRecordHeaderBytes);
             const auto header = base::load_le<ByteRecordHeader>(record, 0);
+            head += base::align_up<std::size_t>(header.length, kByteRecordAlignment);
             if (header.type >= 0) [[likely]] {
                 const std::size_t length = header.length - kByteRecordHeaderBytes;
                 Access::on_read(record + kByteRecordHeaderBytes, length);
                 handler(header.type, std::span<const std::byte>(record + kByteRecordHeaderBytes, length));
                 ++count;
             }
-            head += base::align_up<std::size_t>(header.length, kByteRecordAlignment);
             if (head - handed_back >= capacity_ / kPortionsPerLap) [[unlikely]] {
                 hand_back(head);
                 handed_back = head;
             }
-        }
-        if (head != handed_back) {
-            hand_back(head);
         }
         return count;
     }
@@ -136,12 +141,10 @@ class BasicSpscByteRing {
     [[nodiscard]] std::size_t capacity() const { return capacity_; }
     [[nodiscard]] std::size_t body_length_max() const { return capacity_ / 2 - kByteRecordHeaderBytes; }
 
-    /// Published bytes, padding included; a snapshot, exact when both sides rest.
-    [[nodiscard]] std::size_t size_bytes_approx() const {
-        // relaxed: a statistic. Head first, so that the difference cannot be negative.
-        const std::uint64_t head = head_.load(std::memory_order_relaxed);
-        return tail_.load(std::memory_order_relaxed) - head;
-    }
+    /// These count published bytes, with their padding. See Room.
+    [[nodiscard]] std::size_t depth() const { return room_.depth(tail_); }
+    [[nodiscard]] std::size_t highest_depth() const { return room_.highest_depth(); }
+    [[nodiscard]] std::span<std::byte> memory() const { return {buffer_.data(), capacity_}; }
 
   private:
     using Access = Memory<Atom>;
@@ -155,19 +158,9 @@ class BasicSpscByteRing {
         base::store_le(at, 0, header);
     }
 
-    [[nodiscard]] bool has_room(std::size_t needed) {
-        if (next_tail_ + needed - head_cache_ <= capacity_) [[likely]] {
-            return true;
-        }
-        // SYNC(spsc_byte.head): acquire; pairs with hand_back.
-        head_cache_ = head_.load(std::memory_order_acquire);
-        return next_tail_ + needed - head_cache_ <= capacity_;
-    }
-
     void hand_back(std::uint64_t head) {
         next_head_ = head;
-        // SYNC(spsc_byte.head): release; our reads are over before try_claim reuses the space.
-        head_.store(head, std::memory_order_release);
+        room_.hand_back(head);
     }
 
     const AlignedBytes buffer_;
@@ -176,13 +169,11 @@ class BasicSpscByteRing {
     // The producer's own.
     alignas(kWriterSpacingBytes) std::uint64_t next_tail_ = 0;
     std::uint64_t claim_end_ = 0;
-    std::uint64_t head_cache_ = 0;
     // Producer writes, consumer reads.
     alignas(kWriterSpacingBytes) Atom<std::uint64_t> tail_{0};
     // The consumer's own.
     alignas(kWriterSpacingBytes) std::uint64_t next_head_ = 0;
-    // Consumer writes, producer reads.
-    alignas(kWriterSpacingBytes) Atom<std::uint64_t> head_{0};
+    Room<false, Atom> room_;
 };
 
 using SpscByteRing = BasicSpscByteRing<>;

@@ -12,7 +12,7 @@
 #include <vector>
 
 #include "port/endpoint.h"
-#include "ring/spsc_pointer_ring.h"
+#include "ring/slot_ring.h"
 #include "secure/keys.h"
 
 namespace fulmar::secure {
@@ -83,7 +83,7 @@ class Mailbox {
 
     /// The letter is lost if the box is full.
     void offer(Letter letter) {
-        if (backlog_.empty() && ring_.size_approx() < kCapacity) {
+        if (backlog_.empty() && ring_.depth() < kCapacity) {
             post(std::move(letter));
         }
     }
@@ -104,7 +104,7 @@ class Mailbox {
     }
     [[nodiscard]] bool is_backlogged() const { return !backlog_.empty(); }
 
-    [[nodiscard]] bool has_letters() const { return ring_.size_approx() > 0; }
+    [[nodiscard]] bool has_letters() const { return ring_.depth() > 0; }
     [[nodiscard]] std::unique_ptr<Letter> take() {
         Letter* letter = nullptr;
         return std::unique_ptr<Letter>(ring_.try_pop(letter) ? letter : nullptr);
@@ -113,7 +113,7 @@ class Mailbox {
   private:
     static constexpr std::size_t kCapacity = 1024;
 
-    ring::SpscPointerRing<Letter*> ring_{kCapacity};
+    ring::SpscSlotRing<Letter*> ring_{kCapacity};
     std::deque<std::unique_ptr<Letter>> backlog_;  ///< the writer's
 };
 

@@ -5,9 +5,8 @@
 
 #include "perf/instructions/calls.h"
 #include "ring/mpsc_byte_ring.h"
-#include "ring/mpsc_pointer_ring.h"
+#include "ring/slot_ring.h"
 #include "ring/spsc_byte_ring.h"
-#include "ring/spsc_pointer_ring.h"
 
 namespace fulmar::instructions {
 namespace {
@@ -45,18 +44,18 @@ std::uint64_t pass_records(Ring& ring) {
 [[gnu::noinline]] std::uint64_t measured_mpsc_bytes(ring::MpscByteRing& ring) {
     return pass_records(ring);
 }
-[[gnu::noinline]] std::uint64_t measured_spsc_fixed(ring::SpscPointerRing<RingRecord>& ring) {
+[[gnu::noinline]] std::uint64_t measured_spsc_fixed(ring::SpscSlotRing<RingRecord>& ring) {
     return pass_records(ring);
 }
-[[gnu::noinline]] std::uint64_t measured_mpsc_fixed(ring::MpscPointerRing<RingRecord>& ring) {
+[[gnu::noinline]] std::uint64_t measured_mpsc_fixed(ring::MpscSlotRing<RingRecord>& ring) {
     return pass_records(ring);
 }
 
 std::int64_t pass_rings() {
     ring::SpscByteRing spsc_bytes(kRingSlots * sizeof(RingRecord));
     ring::MpscByteRing mpsc_bytes(kRingSlots * sizeof(RingRecord));
-    ring::SpscPointerRing<RingRecord> spsc_fixed(kRingSlots);
-    ring::MpscPointerRing<RingRecord> mpsc_fixed(kRingSlots);
+    ring::SpscSlotRing<RingRecord> spsc_fixed(kRingSlots);
+    ring::MpscSlotRing<RingRecord> mpsc_fixed(kRingSlots);
     for (const std::uint64_t sum : {measured_spsc_bytes(spsc_bytes), measured_mpsc_bytes(mpsc_bytes),
              measured_spsc_fixed(spsc_fixed), measured_mpsc_fixed(mpsc_fixed)}) {
         if (sum != kRingRecords * (kRingRecords + 1) / 2) {

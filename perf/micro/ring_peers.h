@@ -29,9 +29,8 @@
 #endif
 
 #include "ring/mpsc_byte_ring.h"
-#include "ring/mpsc_pointer_ring.h"
+#include "ring/slot_ring.h"
 #include "ring/spsc_byte_ring.h"
-#include "ring/spsc_pointer_ring.h"
 
 namespace fulmar::bench {
 
@@ -142,9 +141,9 @@ class FulmarFixed {
     Ring ring_{kSlots};
 };
 template <std::size_t kBytes>
-using FulmarSpscFixed = FulmarFixed<ring::SpscPointerRing<FixedItem<kBytes>>, FixedItem<kBytes>>;
+using FulmarSpscFixed = FulmarFixed<ring::SpscSlotRing<FixedItem<kBytes>>, FixedItem<kBytes>>;
 template <std::size_t kBytes>
-using FulmarMpscFixed = FulmarFixed<ring::MpscPointerRing<FixedItem<kBytes>>, FixedItem<kBytes>>;
+using FulmarMpscFixed = FulmarFixed<ring::MpscSlotRing<FixedItem<kBytes>>, FixedItem<kBytes>>;
 
 /// An rte_ring over memory of its own, so that no EAL is needed.
 template <class Slot>

@@ -40,9 +40,12 @@ KNOWN: dict[str, str] = {
     'subscription.h': 'client/image_set.h client::Conductor client::ImageSet client::ImageSet::PollScope '
                       'client::SubscriptionInit layout::kNullCounterId',
 }
-# The one exception: a poll is a template, and asks the inline driver's lane without a call (lib/decisions/0058).
+# A poll is a template, and asks the inline driver's lane without a call (lib/decisions/0058).
 KNOWN['client.h'] += ' port::Lane'
 KNOWN['image.h'] += ' port/lane.h port::Lane port::Lane::Loan'
+# The rings are inline, and only their private parts have these types (lib/decisions/0174).
+KNOWN['ring.h'] = ('ring/mpsc_byte_ring.h ring/placement.h ring/slot_ring.h ring/spsc_byte_ring.h ring::MpscByteRing ring::Placed '
+                   'ring::SlotRing ring::SpscByteRing ring::make_for_bytes ring::make_for_values')
 COMMENT_OR_LITERAL = re.compile(r'''//[^\n]*|/\*.*?\*/|"(?:[^"\\\n]|\\.)*"|(?<!\w)'(?:[^'\\\n]|\\.)+\'''', re.S)
 INCLUDE = re.compile(r'^\s*#\s*include\s*[<"]((\w+)/[^>"]+)[>"]', re.M)
 NAMESPACE = re.compile(r'\bnamespace\s+(?:fulmar::)?(\w+)[\w:]*\s*\{')

@@ -12,17 +12,16 @@
 
 #include "model_test.h"
 #include "ring/mpsc_byte_ring.h"
-#include "ring/mpsc_pointer_ring.h"
+#include "ring/slot_ring.h"
 #include "ring/spsc_byte_ring.h"
-#include "ring/spsc_pointer_ring.h"
 #include "ring_memory.h"
 
 using namespace fulmar::model;
 
 namespace {
 
-using SpscPointer = fulmar::ring::SpscPointerRing<std::uint64_t, SimAtomic>;
-using MpscPointer = fulmar::ring::MpscPointerRing<std::uint64_t, SimAtomic>;
+using SpscSlot = fulmar::ring::SpscSlotRing<std::uint64_t, SimAtomic>;
+using MpscSlot = fulmar::ring::MpscSlotRing<std::uint64_t, SimAtomic>;
 using SpscByte = fulmar::ring::BasicSpscByteRing<SimAtomic>;
 using MpscByte = fulmar::ring::BasicMpscByteRing<SimAtomic>;
 
@@ -99,8 +98,8 @@ void poll_some(State<Ring>& s, int tries) {
     }
 }
 
-void spsc_pointer(Program& program) {
-    auto s = std::make_shared<State<SpscPointer>>(2);
+void spsc_slot(Program& program) {
+    auto s = std::make_shared<State<SpscSlot>>(2);
     program.thread([s] { push_some(*s, 0, 4); });
     program.thread([s] { pop_some(*s, 4); });
     program.finally([s] {
@@ -109,8 +108,8 @@ void spsc_pointer(Program& program) {
     });
 }
 
-void spsc_pointer_bursts(Program& program) {
-    auto s = std::make_shared<State<SpscPointer>>(4);
+void spsc_slot_bursts(Program& program) {
+    auto s = std::make_shared<State<SpscSlot>>(4);
     program.thread([s] {
         for (int i = 0; i < 3; ++i) {
             const std::uint64_t first = s->ledger.pushed[0];
@@ -137,8 +136,8 @@ void spsc_pointer_bursts(Program& program) {
     });
 }
 
-void mpsc_pointer(Program& program) {
-    auto s = std::make_shared<State<MpscPointer>>(2);
+void mpsc_slot(Program& program) {
+    auto s = std::make_shared<State<MpscSlot>>(2);
     program.thread([s] { push_some(*s, 0, 2); });
     program.thread([s] { push_some(*s, 1, 2); });
     program.thread([s] { pop_some(*s, 3); });
@@ -150,8 +149,8 @@ void mpsc_pointer(Program& program) {
 
 /// Bursts that the consumer takes in parts, and slots that one producer reuses by the head that another
 /// learned.
-void mpsc_pointer_bursts(Program& program) {
-    auto s = std::make_shared<State<MpscPointer>>(2);
+void mpsc_slot_bursts(Program& program) {
+    auto s = std::make_shared<State<MpscSlot>>(2);
     program.thread([s] {
         const std::array<std::uint64_t, 2> values{0, 1};
         s->ledger.pushed[0] += s->ring.push_burst(values);
@@ -236,20 +235,21 @@ Options random_bounds(std::uint64_t seed, std::uint64_t executions) {
 
 }  // namespace
 
-TEST_CASE("model spsc_pointer_ring: every schedule") {
-    expect_pass(explore(bounds(4, 2), spsc_pointer));
-    expect_pass(explore(bounds(4, 2), spsc_pointer_bursts));
+TEST_CASE("model spsc_slot_ring: every schedule") {
+    expect_pass(explore(bounds(4, 2), spsc_slot));
+    expect_pass(explore(bounds(4, 2), spsc_slot_bursts));
 }
-TEST_CASE("model spsc_pointer_ring: every release and acquire is needed") {
-    CHECK(sites_not_needed(bounds(3, 2), "spsc_pointer_ring.h", spsc_pointer) == Survivors{});
+TEST_CASE("model spsc_slot_ring: every release and acquire is needed") {
+    CHECK(sites_not_needed(bounds(3, 2), "slot_ring.h", spsc_slot) == Survivors{});
 }
 
-TEST_CASE("model mpsc_pointer_ring: every schedule") {
-    expect_pass(explore(bounds(3, 1), mpsc_pointer));
-    expect_pass(explore(bounds(3, 1), mpsc_pointer_bursts));
+TEST_CASE("model mpsc_slot_ring: every schedule") {
+    expect_pass(explore(bounds(3, 1), mpsc_slot));
+    expect_pass(explore(bounds(3, 1), mpsc_slot_bursts));
 }
-TEST_CASE("model mpsc_pointer_ring: every release and acquire is needed") {
-    CHECK(sites_not_needed(bounds(2, 1), "mpsc_pointer_ring.h", mpsc_pointer_bursts) == Survivors{});
+TEST_CASE("model mpsc_slot_ring: every release and acquire is needed") {
+    CHECK(sites_not_needed(bounds(2, 1), "slot_ring.h", mpsc_slot_bursts) == Survivors{});
+    CHECK(sites_not_needed(bounds(2, 1), "room.h", mpsc_slot_bursts) == Survivors{});
 }
 
 TEST_CASE("model spsc_byte_ring: every schedule") {
@@ -265,11 +265,12 @@ TEST_CASE("model mpsc_byte_ring: every schedule") {
 }
 TEST_CASE("model mpsc_byte_ring: every release and acquire is needed") {
     CHECK(sites_not_needed(bounds(2, 1), "mpsc_byte_ring.h", mpsc_byte_laps) == Survivors{});
+    CHECK(sites_not_needed(bounds(2, 1), "room.h", mpsc_byte_laps) == Survivors{});
 }
 
 TEST_CASE("model rings: random schedules beyond the bounds") {
-    expect_pass(explore(random_bounds(1, 20'000), spsc_pointer_bursts));
-    expect_pass(explore(random_bounds(2, 20'000), mpsc_pointer));
+    expect_pass(explore(random_bounds(1, 20'000), spsc_slot_bursts));
+    expect_pass(explore(random_bounds(2, 20'000), mpsc_slot));
     expect_pass(explore(random_bounds(3, 20'000), spsc_byte_staged));
     expect_pass(explore(random_bounds(4, 20'000), mpsc_byte_laps));
 }

@@ -138,9 +138,9 @@ TEST_CASE("spsc_byte_ring: staged records appear together, when published") {
     REQUIRE(ring.try_stage(body_of(8, 1), 1));
     REQUIRE(ring.try_stage(body_of(8, 2), 2));
     CHECK(drain_ring(ring).empty());
-    CHECK(ring.size_bytes_approx() == 0);
+    CHECK(ring.depth() == 0);
     ring.publish();
-    CHECK(ring.size_bytes_approx() == 32);
+    CHECK(ring.depth() == 32);
     CHECK(drain_ring(ring).size() == 2);
 }
 

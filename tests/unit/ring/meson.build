@@ -1,6 +1,6 @@
 unit_groups += {
     'ring': {
-        'files': files('byte_ring_test.cc', 'pointer_ring_test.cc', 'shm_broadcast_test.cc', 'shm_mpsc_ring_damage_test.cc',
+        'files': files('byte_ring_test.cc', 'slot_ring_test.cc', 'shm_broadcast_test.cc', 'shm_mpsc_ring_damage_test.cc',
             'shm_mpsc_ring_test.cc'),
         'deps': [ring_dep],
     },

@@ -17,6 +17,7 @@
 
 #include <doctest/doctest.h>
 
+#include "base/prng.h"
 #include "fulmar/ring.h"
 #include "pmd_glue/cpu_claims.h"
 #include "tests/unit/skip.h"
@@ -148,6 +149,71 @@ TEST_CASE_TEMPLATE("a handler that throws gets each record once", Ring, SpscReco
         CHECK_THROWS_AS(records.poll(take, 100), std::runtime_error);
     }
     CHECK(records.poll([](Record, std::int32_t) {}, 100) == written - read);
+}
+
+TEST_CASE_TEMPLATE("a new ring holds two of the longest records", Ring, SpscRecordRing, MpscRecordRing) {
+    auto records = Ring::create(64).value();
+    const std::array<std::byte, 24> bytes{};
+    const std::array<Record, 3> three{bytes, bytes, bytes};
+    CHECK(records.try_write_many(three) == 2);
+    CHECK(records.depth() == 64);
+    CHECK(records.poll([](Record record, std::int32_t) { CHECK(record.size() == 24); }, 9) == 2);
+    CHECK(records.depth() == 0);
+    CHECK(records.highest_depth() == 64);
+}
+
+TEST_CASE_TEMPLATE("a record is written in place", Ring, SpscRecordRing, MpscRecordRing) {
+    auto records = Ring::create(64).value();
+    const auto fill = [](std::span<std::byte> record) noexcept { std::ranges::fill(record, std::byte{7}); };
+    CHECK(records.try_write_in_place(25, fill) == WriteResult::kTooLong);
+    CHECK(records.try_write_in_place(3, fill, 5) == WriteResult::kOk);
+    const auto check = [](Record record, std::int32_t type) {
+        CHECK(std::ranges::count(record, std::byte{7}) == 3);
+        CHECK(type == 5);
+    };
+    CHECK(records.poll(check, 9) == 1);
+}
+
+TEST_CASE_TEMPLATE("bursts of any length equal a queue, and show their depth", Ring, SpscValueRing<int>,
+    MpscValueRing<int>) {
+    auto values = Ring::create(50).value();
+    REQUIRE(values.capacity() == 64);
+    base::Prng draws(1);
+    int written = 0;
+    int read = 0;
+    std::size_t highest = 0;
+    for (int round = 0; round < 5000; ++round) {
+        // The ring gets fuller over the rounds, and some bursts are longer than it.
+        const std::size_t wanted = draws.below(2 + static_cast<std::uint64_t>(round) / 64);
+        const std::size_t fitting = std::min(wanted, 64 - static_cast<std::size_t>(written - read));
+        if (draws.chance(0.5)) {
+            std::vector<int> burst(wanted);
+            std::ranges::generate(burst, [next = written]() mutable { return next++; });
+            REQUIRE(values.try_write_many(burst) == fitting);
+            written += static_cast<int>(fitting);
+        } else {
+            REQUIRE(values.try_write_in_place(wanted, [&](int& value) noexcept { value = written++; }) ==
+                    fitting);
+        }
+        REQUIRE(values.depth() == written - read);
+        highest = std::max(highest, values.depth());
+        const int limit = static_cast<int>(draws.below(60));
+        const int expected = std::min(limit, written - read);
+        REQUIRE(values.poll([&](int value) { REQUIRE(value == read++); }, limit) == expected);
+        REQUIRE(values.highest_depth() <= highest);
+        REQUIRE(values.highest_depth() + 4 >= highest);
+    }
+    CHECK(values.highest_depth() == 64);
+}
+
+TEST_CASE("a single producer's exception writes nothing") {
+    auto values = SpscValueRing<int>::create(8).value();
+    const auto fill = [next = 1](int& value) mutable {
+        value = next < 3 ? next++ : throw std::runtime_error("fill");
+    };
+    CHECK_THROWS_AS((void)values.try_write_in_place(4, auto(fill)), std::runtime_error);
+    REQUIRE(values.try_write(9));
+    CHECK(values.poll([](int value) { CHECK(value == 9); }, 9) == 1);
 }
 
 TEST_CASE("values keep each producer's order between threads") {

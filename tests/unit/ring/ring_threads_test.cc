@@ -12,9 +12,8 @@
 
 #include "base/prng.h"
 #include "ring/mpsc_byte_ring.h"
-#include "ring/mpsc_pointer_ring.h"
+#include "ring/slot_ring.h"
 #include "ring/spsc_byte_ring.h"
-#include "ring/spsc_pointer_ring.h"
 #include "shm_fixture.h"
 
 using namespace fulmar::ring;
@@ -89,8 +88,8 @@ void consume(std::uint64_t expected, const Checker& checker, Poll poll) {
 
 }  // namespace
 
-TEST_CASE("spsc_pointer_ring: two threads, nothing lost or out of order") {
-    SpscPointerRing<std::uint64_t> ring(8);
+TEST_CASE("spsc_slot_ring: two threads, nothing lost or out of order") {
+    SpscSlotRing<std::uint64_t> ring(8);
     Checker checker;
     std::thread producer([&] {
         for (std::uint64_t i = 0; i < kMessages; ++i) {
@@ -111,8 +110,8 @@ TEST_CASE("spsc_pointer_ring: two threads, nothing lost or out of order") {
     CHECK(checker.clean());
 }
 
-TEST_CASE("mpsc_pointer_ring: several producers, each in order, nothing lost") {
-    MpscPointerRing<std::uint64_t> ring(8);
+TEST_CASE("mpsc_slot_ring: several producers, each in order, nothing lost") {
+    MpscSlotRing<std::uint64_t> ring(8);
     Checker checker;
     std::vector<std::thread> producers;
     for (std::uint64_t p = 0; p < kProducers; ++p) {

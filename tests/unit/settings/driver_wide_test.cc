@@ -205,8 +205,8 @@ TEST_CASE("agent: ports come from the driver's range where a channel names none"
 TEST_CASE("agent: logs of ended streams are deleted as many at a time as the driver is told") {
     for (const std::int32_t limit : {1, 3}) {
         World world;
-        ring::SpscPointerRing<ResourceTask*> requests(16);
-        ring::SpscPointerRing<ResourceTask*> results(16);
+        ring::SpscSlotRing<ResourceTask*> requests(16);
+        ring::SpscSlotRing<ResourceTask*> results(16);
         Resource resource({&requests, &results, &world.memory, &world.resolver});
         ResourceClient client(&requests, &results);
         for (int i = 0; i < 4; ++i) {

@@ -1,14 +1,13 @@
+#include "ring/slot_ring.h"
+
 #include <array>
 #include <cstdint>
 #include <vector>
 
 #include <doctest/doctest.h>
 
-#include "ring/mpsc_pointer_ring.h"
-#include "ring/spsc_pointer_ring.h"
-
-using fulmar::ring::MpscPointerRing;
-using fulmar::ring::SpscPointerRing;
+using fulmar::ring::MpscSlotRing;
+using fulmar::ring::SpscSlotRing;
 
 namespace {
 struct Command {
@@ -17,8 +16,8 @@ struct Command {
 };
 }  // namespace
 
-TEST_CASE_TEMPLATE("pointer ring: empty, one, full, full + 1, in order, over many laps", Ring,
-    SpscPointerRing<std::uint64_t>, MpscPointerRing<std::uint64_t>) {
+TEST_CASE_TEMPLATE("slot ring: empty, one, full, full + 1, in order, over many laps", Ring,
+    SpscSlotRing<std::uint64_t>, MpscSlotRing<std::uint64_t>) {
     Ring ring(4);
     std::uint64_t out = 0;
     CHECK_FALSE(ring.try_pop(out));
@@ -40,8 +39,8 @@ TEST_CASE_TEMPLATE("pointer ring: empty, one, full, full + 1, in order, over man
     }
 }
 
-TEST_CASE_TEMPLATE("pointer ring: a burst pushes the prefix that fits, across the wrap", Ring,
-    SpscPointerRing<int>, MpscPointerRing<int>) {
+TEST_CASE_TEMPLATE("slot ring: a burst pushes the prefix that fits, across the wrap", Ring, SpscSlotRing<int>,
+    MpscSlotRing<int>) {
     Ring ring(8);
     const std::array<int, 6> six{1, 2, 3, 4, 5, 6};
     std::array<int, 16> out{};
@@ -58,8 +57,7 @@ TEST_CASE_TEMPLATE("pointer ring: a burst pushes the prefix that fits, across th
     CHECK(ring.pop_burst(out) == 0);
 }
 
-TEST_CASE_TEMPLATE(
-    "pointer ring: carries structs", Ring, SpscPointerRing<Command>, MpscPointerRing<Command>) {
+TEST_CASE_TEMPLATE("slot ring: carries structs", Ring, SpscSlotRing<Command>, MpscSlotRing<Command>) {
     Ring ring(2);
     int target = 0;
     CHECK(ring.try_push({7, &target}));
@@ -69,8 +67,8 @@ TEST_CASE_TEMPLATE(
     CHECK(out.argument == &target);
 }
 
-TEST_CASE("spsc_pointer_ring: a capacity of one holds one") {
-    SpscPointerRing<int> ring(1);
+TEST_CASE("spsc_slot_ring: a capacity of one holds one") {
+    SpscSlotRing<int> ring(1);
     int out = 0;
     CHECK(ring.try_push(1));
     CHECK_FALSE(ring.try_push(2));
@@ -79,13 +77,13 @@ TEST_CASE("spsc_pointer_ring: a capacity of one holds one") {
     CHECK_FALSE(ring.try_pop(out));
 }
 
-TEST_CASE("spsc_pointer_ring: the size follows pushes and pops") {
-    SpscPointerRing<int> ring(4);
+TEST_CASE("spsc_slot_ring: the size follows pushes and pops") {
+    SpscSlotRing<int> ring(4);
     int out = 0;
-    CHECK(ring.size_approx() == 0);
+    CHECK(ring.depth() == 0);
     CHECK(ring.try_push(1));
     CHECK(ring.try_push(2));
-    CHECK(ring.size_approx() == 2);
+    CHECK(ring.depth() == 2);
     CHECK(ring.try_pop(out));
-    CHECK(ring.size_approx() == 1);
+    CHECK(ring.depth() == 1);
 }
