@@ -34,21 +34,21 @@ enum class ClusterCount : std::uint8_t {
     kSplit,
     kLost,
     kCatchup,
-    kLeftBehind,
     kDiskLost,
     kAllDisksLost,
     kSnapshot,
     kInstalled,
     kMembersChanged,
     kStoppedByPort,
+    kLeftBehind,
     kCount,
 };
 inline constexpr std::size_t kClusterCounts = static_cast<std::size_t>(ClusterCount::kCount);
 inline constexpr std::array<std::string_view, kClusterCounts> kClusterCountNames{"term", "committed_bytes",
     "answered", "unknown_outcome", "session", "kill", "power_cut", "torn_power_cut", "leader_killed",
     "all_killed", "ended_by_itself", "stall", "parted", "parted_one_way", "split", "packets_lost", "catch_up",
-    "left_behind", "disk_lost", "all_disks_lost", "snapshot", "snapshot_installed", "members_changed",
-    "stopped_by_port"};
+    "disk_lost", "all_disks_lost", "snapshot", "snapshot_installed", "members_changed", "stopped_by_port",
+    "left_behind"};
 
 struct ClusterWorldResult {
     std::uint64_t hash = 0;

@@ -109,9 +109,10 @@ RunResult run_cluster(std::uint64_t seed, bool verbose, SealedCounts* sealed) {
     return result;
 }
 
-/// A sequencer's worlds add no members and close no port, so they lack the cluster's last counts.
+/// A sequencer's worlds add no members, close no port, and write too little to leave a follower behind. So
+/// they lack the cluster's last counts.
 constexpr auto kSharedCounts = static_cast<std::size_t>(ClusterCount::kMembersChanged);
-static_assert(kSharedCounts + 2 == kClusterCounts);
+static_assert(kSharedCounts + 3 == kClusterCounts);
 
 constexpr std::size_t kFirstInboxCount = kSharedCounts + kSequencerCounts + kHistoryCounts;
 

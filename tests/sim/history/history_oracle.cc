@@ -206,7 +206,7 @@ void HistoryOracle::rewind(std::int64_t position) {
 }
 
 void HistoryOracle::on_recovered(ClusterHost& survivor, std::int64_t position) {
-    const std::int64_t begin = std::min(released(), first_start_of(survivor, INT64_MAX));
+    const std::int64_t begin = std::min({released(), first_start_of(survivor, INT64_MAX), position});
     rewind(position);
     released_beyond_cut_ = begin;
     for (const std::string& name : log_.seen_snapshots) {
