@@ -206,7 +206,7 @@ void Receiver::plan_sleep(bool has_silent_client, wake::Nap& nap) const {
             nap.must_look = true;
         }
     }
-    nap.end_by(earlier(images_.first_due(), next_pending_check_));
+    nap.end_by(earlier(images_.last_moment(), next_pending_check_));
     for (const port::PacketQueue* queue : context_.queues) {
         nap.end_on(queue->descriptor());
     }

@@ -47,7 +47,7 @@ void Sender::plan_sleep(bool has_silent_client, wake::Nap& nap) {
             nap.must_look = true;  // Its last turn left something undone, such as a retransmission.
         }
     }
-    nap.end_by(earlier(publications_.first_due(), next_destination_check_));
+    nap.end_by(earlier(publications_.last_moment(), next_destination_check_));
     for (const port::PacketQueue* queue : context_.queues) {
         nap.end_on(queue->descriptor());
     }

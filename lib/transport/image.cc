@@ -178,6 +178,11 @@ Instant Image::next_turn(Instant now) const {
     return is_worth_telling(gaps_.contiguous()) ? now : earlier(next, now + kReadersInterval);
 }
 
+Instant Image::latest_turn(Instant due) const {
+    const bool only_keeps_alive = due == sm_deadline_ && consumed_position_ == gaps_.contiguous();
+    return only_keeps_alive ? due + keep_alive_slack(sm_interval_) : due;
+}
+
 Instant Image::sleep_until(Instant now) const {
     if (state_.load(std::memory_order_relaxed) == State::kLinger) {  // relaxed: only this agent writes it
         return Instant::never();

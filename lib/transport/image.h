@@ -151,6 +151,8 @@ class Image {
     /// When poll_transmit() and on_timer() have something to do, unless a packet or the conductor gives them
     /// something earlier; `now`: at once.
     [[nodiscard]] Instant next_turn(Instant now) const;
+    /// See Schedule::last_moment().
+    [[nodiscard]] Instant latest_turn(Instant due) const;
     /// The same for a thread that sleeps for a tenth of a second at most, and is woken by subscribers when
     /// they can move the window. `now` or earlier: the last turn has left something undone.
     [[nodiscard]] Instant sleep_until(Instant now) const;

@@ -118,6 +118,8 @@ class NetworkPublication {
     /// When poll_transmit() has something to do, unless a producer, a receiver or the conductor gives it
     /// something earlier; `now`: at once.
     [[nodiscard]] Instant next_turn(Instant now) const;
+    /// See Schedule::last_moment().
+    [[nodiscard]] Instant latest_turn(Instant due) const;
     /// Data waits for a status message that moves the window.
     [[nodiscard]] bool is_flow_limited() const { return flow_limited_; }
     /// Ends a turn of a publication that stays active, and notes what is_quiet() has to watch.

@@ -3,6 +3,7 @@
 /// threads: one agent.  Bounds: memory is taken where streams are added, none in a duty cycle.
 #pragma once
 
+#include <algorithm>
 #include <bit>
 #include <cstddef>
 #include <vector>
@@ -10,6 +11,11 @@
 #include "fulmar/time.h"
 
 namespace fulmar::transport {
+
+/// A thread that sleeps may be so late for a timer with this interval, which only keeps a stream alive.
+[[nodiscard]] constexpr Duration keep_alive_slack(Duration interval) {
+    return std::min(interval / 10, milliseconds(10));
+}
 
 /// Where a stream stands in its schedule.  owner: the schedule's agent.
 struct Turn {
@@ -70,6 +76,19 @@ class Schedule {
     /// When the first stream that rests is due.
     [[nodiscard]] Instant first_due() const {
         return resting_.empty() ? Instant::never() : resting_.front().due;
+    }
+
+    /// When a thread that sleeps must be back. A stream's latest_turn(due) may put its turn off, so that it
+    /// shares a wake-up. Many streams share wake-ups anyway.
+    [[nodiscard]] Instant last_moment() const {
+        if (resting_.size() > 4 * kFew) {
+            return first_due();
+        }
+        Instant last = Instant::never();
+        for (const Resting& resting : resting_) {
+            last = resting.due < last ? earlier(last, resting.stream->latest_turn(resting.due)) : last;
+        }
+        return last;
     }
 
     /// Wakes the streams that are due. Among many, it wakes one at a time, and up to kLatePerCall of those

@@ -15,6 +15,9 @@ namespace {
 struct Stream {
     transport::Turn turn;
     std::optional<Instant> rests_until;  // what the schedule is to know
+    Duration slack;
+
+    [[nodiscard]] Instant latest_turn(Instant due) const { return due + slack; }
 };
 
 using Schedule = transport::Schedule<Stream>;
@@ -38,6 +41,20 @@ TEST_CASE("schedule: a stream rests until it is due or woken") {
     schedule.remove(stream);
     CHECK(schedule.size() == 0);
     CHECK(schedule.next_due(Instant::never()) == nullptr);
+}
+
+TEST_CASE("schedule: a sleeper uses a stream's slack only until another stream must be served") {
+    Schedule schedule;
+    CHECK(schedule.last_moment() == Instant::never());
+    Stream idle{.slack = nanoseconds(50)};
+    Stream urgent;
+    schedule.add(idle);
+    schedule.add(urgent);
+    schedule.rest(idle, Instant{100});
+    CHECK(schedule.last_moment() == Instant{150});
+    schedule.rest(urgent, Instant{120});
+    CHECK(schedule.last_moment() == Instant{120});
+    CHECK(schedule.first_due() == Instant{100});
 }
 
 TEST_CASE("schedule: many streams that are due together wake one by one, and none later than the bound") {
