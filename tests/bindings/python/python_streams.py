@@ -153,6 +153,20 @@ class Topics(ArchiveTest):
                 self.assertTrue(changes[-1].has_come)
         self.assertRaisesRegex(fulmar.Error, "no topic 'u'", fulmar.TopicReader, 'u', dir=self.dir)
 
+    def test_a_reader_in_a_group_has_its_cursor_after_a_timeout_and_a_close(self):
+        self.archive('archive', None, '--topic', 't')
+        with fulmar.StreamGroup(dir=self.dir) as group, fulmar.TopicWriter('t', group=group) as writer:
+            reader = fulmar.TopicReader('t', group=group)
+            writer.offer(b'first')
+            self.assertEqual(group.receive(30)[1].data, b'first')
+            self.assertRaises(TimeoutError, group.receive, 0)
+            cursor = reader.cursor
+            reader.close()
+            self.assertEqual(reader.cursor, cursor)
+            writer.offer(b'second')
+            fulmar.TopicReader('t', cursor, group=group)
+            self.assertEqual(group.receive(30)[1].data, b'second')
+
     def test_an_overrun_without_a_handler_raises_once(self):
         self.driver('--port', 'udp')
         address = '127.0.0.1', udp_port()

@@ -141,8 +141,11 @@ class TopicWriter(_Offering):
 class _Receiving(_Stream):
     def _listen(self, on_gap: OnGap, on_publisher: OnPublisher) -> None:
         self._received: collections.deque[Message] = collections.deque()
-        self._batch_size = 0
+        self._batch_size = [0]  # of the last poll, which a group makes in the extension
         self._on_gap, self._on_publisher = on_gap, on_publisher
+
+    def _entry(self) -> 'tuple[int, collections.deque[Message], list[int], _Receiving]':
+        return self._connection.handle, self._received, self._batch_size, self
 
     def _tell(self, event: Message) -> None:
         text = event.data.decode(errors='replace')
@@ -159,9 +162,10 @@ class _Receiving(_Stream):
         """Never waits."""
         handle = self._handle()
         if not self._received:
+            self._batch_size[0] = 0
             # One step, so that neither another thread nor a KeyboardInterrupt comes between the poll and the queue.
             self._received.extend(itertools.chain.from_iterable(map(_native.subscription_poll, [handle])))
-            self._batch_size = len(self._received)
+            self._batch_size[0] = len(self._received)
         while self._received:
             try:
                 message = self._received.popleft()
@@ -229,7 +233,7 @@ class TopicReader(_Receiving):
     @property
     def cursor(self) -> str:
         """The place after the last message that was returned. Store it with that message's effects."""
-        return self._last_cursor or _native.topic_reader_cursor(self._handle(), self._batch_size - len(self._received))
+        return self._last_cursor or _native.topic_reader_cursor(self._handle(), self._batch_size[0] - len(self._received))
 
     def close(self) -> None:
         with contextlib.suppress(ValueError, Error):
@@ -250,29 +254,28 @@ class StreamGroup(_Stream):
     def __init__(self, *, dir: Path | None = None, connect_timeout: float | None = None) -> None:
         self._next_yield = 0.0
         self._streams: set[_Stream] = set()
-        self._readers: list[tuple[int, collections.deque[Message], _Receiving]] = []
+        self._readers: list[tuple[int, collections.deque[Message], list[int], _Receiving]] = []
         self._turn = 0
         super().__init__('stream group', lambda client: 0, lambda handle: None, dir, connect_timeout, None)
 
     def _add(self, stream: _Stream) -> None:
         self._streams.add(stream)
         if isinstance(stream, _Receiving):
-            self._readers.append((stream._connection.handle, stream._received, stream))
+            self._readers.append(stream._entry())
 
     def _remove(self, stream: _Stream) -> None:
         self._streams.discard(stream)
         with contextlib.suppress(ValueError):
             if isinstance(stream, _Receiving):
-                self._readers.remove((stream._connection.handle, stream._received, stream))
+                self._readers.remove(stream._entry())
 
     def _take(self) -> 'tuple[_Receiving, Message] | None':
         """A stream has its turn until its batch is used up."""
         self._handle()
-        for _pass in range(len(self._readers)):
+        for _turns in range(len(self._readers)):
             if (found := _native.subscriptions_poll(self._readers, self._turn)) is None:
                 break
-            self._turn, (_, _, stream), batch_size = found
-            stream._batch_size = batch_size or stream._batch_size
+            self._turn, (_, _, _, stream) = found
             try:
                 message = stream._take()
             except EndedError as error:

@@ -122,18 +122,30 @@ DEFINE_CLOSE(gateway)
 DEFINE_CLOSE(cluster)
 DEFINE_CLOSE(subscription)
 
-/* Moves a subscription's batch to its queue, and returns its size. The queue is the entry's second item. */
-static PyObject* queue_batch(PyObject* entry, PyObject* list, const fulmar_batch* batch) {
+/* Polls the subscription of an entry (handle, queue, [size of the last batch], ...) if its queue is empty,
+ * and moves the batch through the empty `list` to the queue. Returns 0 if the entry is idle, and -1 with an
+ * exception. An error of the poll counts as news, and the next poll raises it. */
+static int has_news(PyObject* entry, PyObject* list) {
+    PyObject* queue = PyTuple_GetItem(entry, 1);
+    const fulmar_batch* batch = NULL;
+    if (PyObject_Size(queue) != 0 ||
+        fulmar_subscription_poll(PyLong_AsVoidPtr(PyTuple_GetItem(entry, 0)), &batch) != FULMAR_OK) {
+        return 1;
+    }
+    PyObject* size = PyLong_FromSize_t(batch->count);
+    if (size == NULL || PyList_SetItem(PyTuple_GetItem(entry, 2), 0, size) < 0) {
+        return -1;
+    }
+    if (batch->count == 0) {
+        return 0;
+    }
     list = append_batch(Py_NewRef(list), FULMAR_OK, batch);
-    PyObject* done =
-        list == NULL ? NULL : PyObject_CallMethod(PyTuple_GetItem(entry, 1), "extend", "(N)", list);
+    PyObject* done = list == NULL ? NULL : PyObject_CallMethod(queue, "extend", "(N)", list);
     Py_XDECREF(done);
-    return done == NULL ? NULL : PyLong_FromSize_t(batch->count);
+    return done == NULL ? -1 : 1;
 }
 
-/* Takes a list of (handle, queue, ...) and an index. From there on, it polls each subscription once, until
- * one has queued messages, a new batch or an error. Returns (index, entry, size of a new batch or 0), or
- * None. The next poll of that subscription raises its error. */
+/* Takes a list of such entries and an index. Returns (index, entry) of the next one with news, or None. */
 static PyObject* subscriptions_poll(PyObject* Py_UNUSED(module), PyObject* args) {
     PyObject* entries = NULL;
     Py_ssize_t first = 0;
@@ -143,16 +155,13 @@ static PyObject* subscriptions_poll(PyObject* Py_UNUSED(module), PyObject* args)
     }
     for (Py_ssize_t i = 0, count = PyList_Size(entries); i < count; ++i) {
         const Py_ssize_t index = (first + i) % count;
-        PyObject* entry = PyList_GetItem(entries, index);
-        void* handle = PyLong_AsVoidPtr(PyTuple_GetItem(entry, 0));
-        const fulmar_batch* batch = NULL;
-        const bool is_polled = PyObject_Size(PyTuple_GetItem(entry, 1)) == 0 &&
-                               fulmar_subscription_poll(handle, &batch) == FULMAR_OK;
-        if (!is_polled || batch->count > 0) {
-            Py_INCREF(entry);
-            PyObject* size = is_polled ? queue_batch(entry, list, batch) : PyLong_FromLong(0);
+        PyObject* entry = Py_NewRef(PyList_GetItem(entries, index));
+        const int news = has_news(entry, list);
+        PyObject* found = news > 0 ? Py_BuildValue("nO", index, entry) : NULL;
+        Py_DECREF(entry);
+        if (news != 0) {
             Py_DECREF(list);
-            return Py_BuildValue("nNN", index, entry, size);
+            return found;
         }
     }
     Py_DECREF(list);
