@@ -4,6 +4,8 @@
 #include <cmath>
 #include <nlohmann/json.hpp>
 
+#include "base/printable.h"
+
 namespace fulmar::cli {
 
 namespace {
@@ -69,9 +71,6 @@ void write_value(const sbe::FieldValue& value, JsonText json) {
         return known != nullptr ? json.text(known->name)
                                 : write_number(value.value(), element.primitive, json);
     }
-    if (element.primitive == Primitive::kChar) {
-        return json.text(value.text());
-    }
     if (value.length() == 1) {
         return write_number(value.value(), element.primitive, json);
     }
@@ -85,9 +84,43 @@ void write_value(const sbe::FieldValue& value, JsonText json) {
 
 }  // namespace
 
+void JsonVisitor::write_text(std::string_view bytes) {
+    const std::size_t begin = text_.size();
+    json().text(bytes);
+    if (base::plain_length(bytes) < bytes.size()) {
+        odd_texts_.push_back({begin, text_.size(), bytes});
+    }
+}
+
+nlohmann::ordered_json JsonVisitor::fields_as_tree() const {
+    using Json = nlohmann::ordered_json;
+    // The parser takes only UTF-8, so a tab stands for each odd text. No other text has one.
+    std::string json;
+    std::size_t copied = fields_at_;
+    for (const OddText& odd : odd_texts_) {
+        json.append(text_, copied, odd.begin - copied).append(R"("\t")");
+        copied = odd.end;
+    }
+    Json tree = Json::parse(json.append(text_, copied));
+    auto next = odd_texts_.begin();
+    // NOLINTNEXTLINE(misc-no-recursion): the schema bounds the depth
+    const auto restore = [&next](this const auto& self, Json& value) -> void {
+        if (value.is_structured()) {
+            for (Json& part : value) {
+                self(part);
+            }
+        } else if (value.is_string() && value.get_ref<const std::string&>() == "\t") {
+            value = next++->bytes;
+        }
+    };
+    restore(tree);
+    return tree;
+}
+
 void JsonVisitor::on_message_begin(const sbe::BlockLayout& message, const sbe::HeaderValues& header) {
     name_ = message.named->name;
     text_.assign(1, '{');
+    odd_texts_.clear();
     json().key("message").text(name_);
     json().key("template_id").number(header.template_id);
     json().key("version").number(header.version);
@@ -100,7 +133,11 @@ void JsonVisitor::on_message_end() {
 }
 
 void JsonVisitor::on_value(const sbe::FieldValue& value) {
-    write_value(value, json().key(value.name()));
+    const sbe::Element& element = value.element();
+    const bool is_text = element.primitive == Primitive::kChar && element.kind != ElementKind::kEnum &&
+                         element.kind != ElementKind::kSet && !value.is_absent() && !value.is_null();
+    json().key(value.name());
+    is_text ? write_text(value.text()) : write_value(value, json());
 }
 
 void JsonVisitor::on_composite_begin(const sbe::Element& composite) {
@@ -131,7 +168,8 @@ void JsonVisitor::on_data(const sbe::DataLayout& data, std::span<const std::byte
     const std::string_view text(reinterpret_cast<const char*>(bytes.data()), bytes.size());
     const bool is_text =
         !data.var_data->character_encoding.empty() || data.var_data->primitive == Primitive::kChar;
-    is_text ? json().key(data.named->name).text(text) : json().key(data.named->name).hex(text);
+    json().key(data.named->name);
+    is_text ? write_text(text) : json().hex(text);
 }
 
 void JsonVisitor::on_absent_data(const sbe::DataLayout& data) {

@@ -1,9 +1,11 @@
 /// A message that only its schema describes, as JSON: fields by name, groups as arrays of objects.
 #pragma once
 
+#include <nlohmann/json_fwd.hpp>
 #include <span>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "drivers/output/json_text.h"
 #include "fulmar/sbe/walk.h"
@@ -18,6 +20,8 @@ class JsonVisitor : public sbe::Visitor {
     /// These describe the last message that was walked without an error, and last until the next walk.
     [[nodiscard]] std::string_view name() const { return name_; }
     [[nodiscard]] std::string_view fields() const { return std::string_view(text_).substr(fields_at_); }
+    /// Its texts keep the bytes that are not UTF-8. The message's bytes must still be there.
+    [[nodiscard]] nlohmann::ordered_json fields_as_tree() const;
     /// Returns `{"message":…,"template_id":…,"version":…,"fields":{…}`. The caller closes that object.
     [[nodiscard]] std::string_view open_message() const { return text_; }
 
@@ -34,11 +38,20 @@ class JsonVisitor : public sbe::Visitor {
     void on_absent_data(const sbe::DataLayout& data) override;
 
   private:
+    /// A text that is not printable ASCII, and its place in the JSON.
+    struct OddText {
+        std::size_t begin = 0;
+        std::size_t end = 0;
+        std::string_view bytes;
+    };
+
+    void write_text(std::string_view bytes);
     [[nodiscard]] drivers::JsonText json() { return drivers::JsonText(text_); }
 
     std::string text_;
     std::string_view name_;
     std::size_t fields_at_ = 0;
+    std::vector<OddText> odd_texts_;
 };
 
 }  // namespace fulmar::cli

@@ -115,7 +115,7 @@ ShownContent shown_content(const StoredEvent& message, std::size_t room, OrderFo
         event.bytes = std::as_bytes(std::span(message.bytes));
         if (const OrderFormatter::Decoded decoded = formatter.decode(event); !decoded.fields.empty()) {
             FieldCopy copy(room);
-            PageJson value{{"message", decoded.type}, {"fields", copy.of(PageJson::parse(decoded.fields))}};
+            PageJson value{{"message", decoded.type}, {"fields", copy.of(formatter.fields_as_tree())}};
             return {"sbe", std::move(value), copy.is_cut()};
         }
     }

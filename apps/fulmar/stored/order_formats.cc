@@ -88,7 +88,8 @@ void append_csv_value(const nlohmann::ordered_json& value, std::string& out) {
     } else if (value.is_number()) {
         out += value.dump();
     } else if (!value.is_null()) {
-        drivers::append_csv_text(value.dump(), out);
+        drivers::append_csv_text(
+            value.dump(-1, ' ', false, nlohmann::ordered_json::error_handler_t::replace), out);
     }
 }
 
@@ -128,6 +129,10 @@ OrderFormatter::Decoded OrderFormatter::decode(const OrderEvent& event) {
         }
     }
     return decoded;
+}
+
+nlohmann::ordered_json OrderFormatter::fields_as_tree() const {
+    return visitor_.fields_as_tree();
 }
 
 void OrderFormatter::write_header(std::string& out) const {
@@ -221,7 +226,7 @@ void OrderFormatter::write_csv(const OrderEvent& event, const Decoded& decoded, 
     drivers::append_csv_text(decoded.type, out);
     out += ',';
     drivers::append_csv_text(decoded.failure, out);
-    const auto fields = nlohmann::ordered_json::parse(decoded.fields.empty() ? "{}" : decoded.fields);
+    const auto fields = decoded.fields.empty() ? nlohmann::ordered_json() : fields_as_tree();
     for (const std::string& column : field_columns_) {
         out += ',';
         if (const auto field = fields.find(column); field != fields.end()) {

@@ -32,6 +32,8 @@ class OrderFormatter {
     };
     /// The fields last until the next call.
     [[nodiscard]] Decoded decode(const OrderEvent& event);
+    /// Returns the fields that decode() has found.
+    [[nodiscard]] nlohmann::ordered_json fields_as_tree() const;
 
   private:
     static void write_text(const OrderEvent& event, const Decoded& decoded, std::string& out);
