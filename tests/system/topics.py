@@ -19,6 +19,7 @@ GOLDEN = os.path.join(os.path.dirname(__file__), '../golden/topics/archive.tar.x
 SECOND_GOLDEN = GOLDEN.replace('archive.tar', 'archive-2.tar')
 TURNS_GOLDEN = GOLDEN.replace('archive.tar', 'turns.tar')
 THIRD_GOLDEN = GOLDEN.replace('archive.tar', 'archive-3.tar')
+APPENDED_GOLDEN = GOLDEN.replace('archive.tar', 'appended.tar')
 
 
 def numbers(first, last, width=0):
@@ -518,6 +519,26 @@ class Topics(ArchiveTest):
         archive.stop()
         with tarfile.open(THIRD_GOLDEN, 'x:xz') as sample:
             sample.add(f'{self.scratch}/archive', 'archive')
+
+    def write_sample_of_appended_runs(self):
+        table = self.table('[topics.t]\nchannel = "aeron:ipc?term-length=64k"\nkeep-bytes = "1m"\n')
+        archive = self.archive('archive', None, '--config', table)
+        for number in range(1, 71):
+            self.write(f'{number}\n')
+        await_that(lambda: all(line['stop_position'] > 0 for line in self.lines('list')), 'the runs end')
+        archive.kill()
+        with tarfile.open(APPENDED_GOLDEN, 'x:xz') as sample:
+            sample.add(f'{self.scratch}/archive', 'archive')
+
+    def test_the_sample_with_appended_runs_opens_and_is_whole_after_an_end(self):
+        with tarfile.open(APPENDED_GOLDEN) as sample:
+            sample.extractall(self.scratch)
+        notes = pathlib.Path(self.scratch, 'archive/archive.topics')
+        self.assertGreater(notes.read_text().count('crc32c'), 1)
+        archive = self.archive('archive', None)
+        self.assertEqual(self.read().stdout, numbers(1, 70))
+        archive.stop()
+        self.assertEqual(notes.read_text().count('crc32c'), 1)
 
     def read_past_losses(self):
         return run([FULMAR, 'archive', 'replay', '--dir', self.dir, '--topic', 't']).stdout
