@@ -88,9 +88,9 @@ Status ring::make_for_values(
     std::size_t count, std::size_t value_bytes, const std::function<void(std::size_t)>& make) {
     const std::size_t count_max = kRingBytesMax / byte_record_bytes(value_bytes);
     if (count == 0 || count > count_max) {
-        return refuse_ring(
-            count, " values: it needs room for one, and they may take 2^30 bytes: choose a count from 1 to " +
-                       std::to_string(count_max));
+        return refuse_ring(count,
+            " values: it needs room for one, and they may take 2^30 bytes before rounding: choose a count from 1 to " +
+                std::to_string(count_max));
     }
     return make_ring(std::bit_ceil(count), " values", make);
 }

@@ -316,7 +316,7 @@ OfferResult Transport::finish_send(ExclusivePublication& publication, std::span<
 OfferManyResult Transport::send_many(
     ExclusivePublication& publication, std::span<const std::span<const std::byte>> messages, Duration wait) {
     OfferManyResult sent = publication.offer_many(messages);
-    while (!sent) {
+    while (!sent && sent.count < messages.size()) {
         sent.result = send(publication, messages[sent.count], wait);
         if (!sent) {
             break;

@@ -44,8 +44,8 @@ KNOWN: dict[str, str] = {
 KNOWN['client.h'] += ' port::Lane'
 KNOWN['image.h'] += ' port/lane.h port::Lane port::Lane::Loan'
 # The rings are inline, and only their private parts have these types (lib/decisions/0174).
-KNOWN['ring.h'] = ('ring/mpsc_byte_ring.h ring/placement.h ring/slot_ring.h ring/spsc_byte_ring.h ring::MpscByteRing ring::Placed '
-                   'ring::SlotRing ring::SpscByteRing ring::make_for_bytes ring::make_for_values')
+KNOWN['ring.h'] = ('ring/mpsc_byte_ring.h ring/placement.h ring/slot_ring.h ring/spsc_byte_ring.h ring::MpscByteRing '
+                   'ring::Placed ring::SlotRing ring::SpscByteRing ring::make_for_bytes ring::make_for_values')
 COMMENT_OR_LITERAL = re.compile(r'''//[^\n]*|/\*.*?\*/|"(?:[^"\\\n]|\\.)*"|(?<!\w)'(?:[^'\\\n]|\\.)+\'''', re.S)
 INCLUDE = re.compile(r'^\s*#\s*include\s*[<"]((\w+)/[^>"]+)[>"]', re.M)
 NAMESPACE = re.compile(r'\bnamespace\s+(?:fulmar::)?(\w+)[\w:]*\s*\{')

@@ -1,11 +1,13 @@
 // Uses of a Transport and of an inline driver that the examples lack.
-// usage: transport_peer echo|ask|own-driver [FLAGS]
+// usage: transport_peer echo|ask|burst|own-driver [FLAGS]
 //   echo        sends each message back from within its handler, and sleeps for 15 s at "sleep"
 //   ask WORD... sends each word and prints its echo; `long` is one long message, and `flood` many
+//   burst       sends many numbers with one call, and checks their echoes
 //   own-driver  asks the bank through a Requester that polls the program's own MediaDriver
 #include <cstdio>
 #include <string>
 #include <unistd.h>
+#include <vector>
 
 #include "fulmar/requester.h"
 #include "fulmar/transport.h"
@@ -62,6 +64,29 @@ int ask(Transport& transport) {
     return 0;
 }
 
+/// The messages fill several windows, and the last one is too long.
+int burst(Transport& transport) {
+    constexpr std::size_t kCount = 20'000;
+    std::vector<std::string> texts(kCount + 1);
+    std::vector<std::span<const std::byte>> messages;
+    for (std::string& text : texts) {
+        const std::size_t number = messages.size();
+        text = std::to_string(number) + std::string(number < kCount ? number % 2000 : 1 << 20, ' ');
+        messages.push_back(std::as_bytes(std::span(text)));
+    }
+    std::size_t echoes = 0;
+    const auto check = [&](std::span<const std::byte> message, const Header& /*header*/) {
+        echoes += text_of(message) == texts[echoes] ? 1U : 0U;
+    };
+    (void)transport.subscribe(kBack, 1, check).value();
+    const OfferManyResult sent =
+        transport.send_many(*transport.publish(kThere, 1).value(), messages, seconds(60));
+    while (echoes < sent.count && transport.poll(seconds(60)) > 0) {
+    }
+    std::printf("%zu sent, %zu came back\n", sent.count, echoes);
+    return sent.result.is_bad_length() ? 0 : 1;
+}
+
 int ask_through_own_driver(int argc, char** argv) {
     const auto driver = MediaDriver::start({.settings = {"term-buffer-sparse-file=true"}}).value();
     const ClientOptions inside{
@@ -81,5 +106,5 @@ int main(int argc, char** argv) {
         return ask_through_own_driver(argc, argv);
     }
     auto transport = Transport::open(argc, argv).value();
-    return role == "echo" ? echo(transport) : ask(transport);
+    return role == "echo" ? echo(transport) : role == "burst" ? burst(transport) : ask(transport);
 }

@@ -59,6 +59,13 @@ class Transports(SystemTest):
         asked = run([PEER, 'ask', 'hello', 'long', 'flood', *client], 120)
         self.assertEqual(asked.stdout, 'hello came back\nlong came back\nflood came back\n', asked.stderr)
 
+    def test_one_call_sends_many_windows_and_stops_at_a_long_message(self):
+        server, client = self.ends_of_memif()
+        self.start([PEER, 'echo', *server])
+        sent = run([PEER, 'burst', *client], 120)
+        self.assertEqual((sent.returncode, sent.stdout), (0, '20000 sent, 20000 came back\n'), sent.stderr)
+        self.assertIn('is too long', sent.stderr)
+
     def test_a_handler_blocks_for_longer_than_every_timeout(self):
         server, client = self.ends_of_memif()
         echo = self.start([PEER, 'echo', *server])

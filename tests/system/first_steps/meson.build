@@ -7,3 +7,5 @@ foreach name : ['cluster_file', 'dev', 'requester', 'sealed', 'send', 'stored']
         depends: [fulmard_exe, fulmar_exe, fulmar_node_exe, bank_exes, exchange_exes, book_exe, teller_load],
         timeout: 600, kwargs: patient)
 endforeach
+test('system first steps wake-ups', system_python, args: files('wake_ups.py'), env: system_env,
+    depends: [fulmard_exe, fulmar_exe, fulmar_node_exe, bank_exes], timeout: 300, kwargs: side_by_side)
