@@ -66,7 +66,7 @@ class BasicMpscByteRing {
             const std::size_t to_end = capacity_ - offset_of(tail);
             const std::size_t padding = needed <= to_end ? 0 : to_end;
             const std::uint64_t end = tail + padding + needed;
-            if (room_.up_to(end) != end) [[unlikely]] {
+            if (!room_.reaches(end)) [[unlikely]] {
                 return {};
             }
             // relaxed: the tail only hands out space; the record's header orders the data.

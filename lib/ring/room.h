@@ -19,8 +19,15 @@ class Room {
   public:
     explicit Room(std::size_t capacity) : capacity_(capacity) {}
 
-    /// Returns `end`, or a lower position if the ring is full before it.  threads: producers.
-    [[nodiscard]] std::uint64_t up_to(std::uint64_t end) { return end <= limit() ? end : look_for_room(end); }
+    /// Returns whether a producer may write up to `end`.  threads: producers.
+    [[nodiscard]] bool reaches(std::uint64_t end) {
+        return is_within_limit(end) || look_for_room(end) == end;
+    }
+    /// Lowers `end` to where the ring is full, and returns whether it still lies after `begin`.
+    /// threads: producers.
+    [[nodiscard]] bool has_some(std::uint64_t begin, std::uint64_t& end) {
+        return is_within_limit(end) || (end = look_for_room(end)) > begin;
+    }
 
     /// Frees all before `head`.  threads: consumer.
     void hand_back(std::uint64_t head) {
@@ -40,12 +47,11 @@ class Room {
   private:
     static constexpr std::size_t kSteps = 16;
 
-    [[nodiscard]] std::uint64_t limit() const {
-        if constexpr (kHasManyProducers) {
-            // SYNC(room.limit): acquire; another producer may have read the head that this limit rests on.
-            return limit_.load(std::memory_order_acquire);
-        }
-        return limit_.load(std::memory_order_relaxed);  // relaxed: this thread has stored it.
+    [[nodiscard]] bool is_within_limit(std::uint64_t end) const {
+        // SYNC(room.limit): acquire; another producer may have read the head that this limit rests on. A
+        // single producer has stored it itself.
+        constexpr auto kOrder = kHasManyProducers ? std::memory_order_acquire : std::memory_order_relaxed;
+        return __builtin_expect(end <= limit_.load(kOrder), 1);
     }
 
     [[gnu::noinline]] std::uint64_t look_for_room(std::uint64_t end) {
@@ -59,7 +65,7 @@ class Room {
                                       highest, depth, std::memory_order_relaxed, std::memory_order_relaxed)) {
         }
         const std::uint64_t allowed = std::min(std::max(depth, highest) + capacity_ / kSteps, capacity_);
-        // SYNC(room.limit): release; pairs with limit().
+        // SYNC(room.limit): release; pairs with is_within_limit.
         limit_.store(head + allowed, std::memory_order_release);
         return std::min(end, head + capacity_);
     }

@@ -3,7 +3,8 @@
 ///
 /// Each slot has a stamp. A producer publishes a burst by storing the burst's end in its first slot. So the
 /// consumer waits on the cache line of its next value, and never reads the producers' position. A stamp of an
-/// earlier lap is at most the consumer's position, since no burst is longer than the ring.
+/// earlier lap is at most the consumer's position, since no burst is longer than the ring. A consumer that
+/// stops within a burst copies the stamp to its next slot.
 ///
 /// Progress: the consumer and a single producer are wait-free. Many producers are lock-free, but one that
 /// stops within a push keeps the later values from the consumer.
@@ -59,8 +60,8 @@ class SlotRing {
         std::uint64_t tail = tail_.load(std::memory_order_relaxed);
         std::uint64_t end = 0;
         do {
-            end = room_.up_to(tail + wanted);
-            if (end <= tail) [[unlikely]] {
+            end = tail + wanted;
+            if (wanted == 0 || !room_.has_some(tail, end)) [[unlikely]] {
                 return 0;
             }
         } while (kHasManyProducers && !tail_.compare_exchange_weak(
@@ -80,10 +81,12 @@ class SlotRing {
     }
 
     /// Returns false if the ring is empty.
-    [[nodiscard]] bool try_pop(T& out) { return pop_burst({std::addressof(out), 1}) == 1; }
+    [[nodiscard, gnu::always_inline]] bool try_pop(T& out) {
+        return pop_burst({std::addressof(out), 1}) == 1;
+    }
 
     /// Pops up to out.size() values, oldest first, and returns how many.
-    std::size_t pop_burst(std::span<T> out) {
+    [[gnu::always_inline]] std::size_t pop_burst(std::span<T> out) {
         return pop_in_place(out.size(), [next = out.data()](const T& slot) mutable { copy(slot, *next++); });
     }
 
@@ -93,25 +96,28 @@ class SlotRing {
     [[gnu::always_inline]] std::size_t pop_in_place(std::size_t wanted, Take&& take) {
         const Slots slots = this->slots();
         const std::uint64_t first = head_;
-        std::uint64_t head = first;
-        std::uint64_t end = burst_end_;
-        const auto has_next = [&] {
-            // SYNC(slot_ring.stamp): acquire; pairs with push_in_place.
-            return head < end || head < (end = slots[head].stamp.load(std::memory_order_acquire));
+        // SYNC(slot_ring.stamp): acquire; pairs with push_in_place.
+        const auto end_at = [slots](std::uint64_t head) {
+            return slots[head].stamp.load(std::memory_order_acquire);
         };
-        if (wanted == 0 || !has_next()) {
+        std::uint64_t end = end_at(first);
+        if (end <= first || wanted == 0) {
             return 0;
         }
+        std::uint64_t head = first;
+        const std::uint64_t last = first + wanted;
         const base::Finally finish([&] {
-            head_ = head;
-            burst_end_ = end;
-            room_.hand_back(head);
+            if (head < end) {
+                // relaxed: the rest of the burst is this thread's, which alone reads this stamp.
+                slots[head].stamp.store(end, std::memory_order_relaxed);
+            }
+            room_.hand_back(head_ = head);
         });
         do {
             Slot& slot = slots[head++];
             Access::on_read(slot.bytes, kValueBytes);
             take(std::as_const(slot.value()));
-        } while (head - first != wanted && has_next());
+        } while (head != last && (head < end || head < (end = end_at(head))));
         return head - first;
     }
 
@@ -152,9 +158,8 @@ class SlotRing {
 
     // Producers write it.
     alignas(kWriterSpacingBytes) Atom<std::uint64_t> tail_{0};
-    // Only the consumer uses these.
+    // Only the consumer uses it.
     alignas(kWriterSpacingBytes) std::uint64_t head_ = 0;
-    std::uint64_t burst_end_ = 0;
     Room<kHasManyProducers, Atom> room_;
 };
 

@@ -48,7 +48,7 @@ class BasicSpscByteRing {
         const std::size_t needed = byte_record_bytes(body_length);
         const std::size_t to_end = capacity_ - offset_of(next_tail_);
         const std::size_t padding = needed <= to_end ? 0 : to_end;
-        if (const std::uint64_t end = next_tail_ + padding + needed; room_.up_to(end) != end) [[unlikely]] {
+        if (!room_.reaches(next_tail_ + padding + needed)) [[unlikely]] {
             return nullptr;
         }
         std::uint64_t begin = next_tail_;
@@ -56,9 +56,8 @@ class BasicSpscByteRing {
             write_header(begin, {static_cast<std::uint32_t>(padding), kPaddingType});
             begin += padding;
         }
-        write_header(begin, {static_cast<std::uint32_t>(body_length + kByteRecordHeaderBytes), type});
         claim_end_ = begin + needed;
-        return buffer_.data() + offset_of(begin) + kByteRecordHeaderBytes;
+        return write_header(begin, {static_cast<std::uint32_t>(body_length + kByteRecordHeaderBytes), type});
     }
 
     /// Completes the claimed record; the consumer sees it after the next publish or commit.
@@ -152,10 +151,12 @@ class BasicSpscByteRing {
 
     [[nodiscard]] std::size_t offset_of(std::uint64_t position) const { return position & (capacity_ - 1); }
 
-    void write_header(std::uint64_t position, ByteRecordHeader header) {
+    /// Returns the place of the body.
+    std::byte* write_header(std::uint64_t position, ByteRecordHeader header) {
         std::byte* at = buffer_.data() + offset_of(position);
         Access::on_write(at, sizeof header);
         base::store_le(at, 0, header);
+        return at + kByteRecordHeaderBytes;
     }
 
     void hand_back(std::uint64_t head) {
