@@ -365,6 +365,8 @@ std::vector<std::byte> encode_heartbeat_answer(const HeartbeatAnswer& answer) {
         }
     });
     if (answer.active) {
+        constexpr std::size_t kUsualTails = 256;
+        message.reserve(message.size() + kUsualTails);
         append_rules(*answer.active, answer.rules, message);
     }
     if (answer.active && answer.parking) {
