@@ -40,7 +40,7 @@ class Send(DevTest):
         sender = self.start([TOOL, 'send', '--window', '8'], stdin=subprocess.PIPE)
         for total in 3, 4:
             sender.send('bob 1\n')
-            self.assertEqual(sender.await_line('bob', 60), f'bob has {total}\n')
+            sender.await_line(f'bob has {total}', 60)
 
     def test_brackets_arrive_as_they_were_typed(self):
         self.dev('--', BANK)

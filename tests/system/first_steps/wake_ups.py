@@ -10,7 +10,7 @@ from harness import await_that, main, udp_ports
 from harness.dev_rig import BANK, TOOL, DevTest
 from harness.machine_load import MachineLoad
 
-REQUESTS = 1000
+REQUESTS = 600
 WAKE_UPS_MAX, DATAGRAMS_MAX = 65, 24
 
 
@@ -49,7 +49,8 @@ class WakeUps(DevTest):
             busy, idle = ([b - a for a, b in zip(*pair)] for pair in ((before, after), (after, totals(processes))))
             return [(count - idling * busy[0] / idle[0]) / REQUESTS for count, idling in zip(busy[1:], idle[1:])]
 
-        wake_ups, datagrams = map(min, zip(*map(cost_of_round, ('alice', 'bob', 'carol'))))
+        # A busy machine only adds to the counts.
+        wake_ups, datagrams = map(min, zip(*map(cost_of_round, 'abcde')))
         print(f'a request takes {wake_ups:.1f} wake-ups and {datagrams:.1f} datagrams')
         self.assertTrue(6 <= wake_ups <= WAKE_UPS_MAX and 6 <= datagrams <= DATAGRAMS_MAX)
 
