@@ -158,9 +158,7 @@ Status decode_hex_lines(const std::string& path, Decoder& decoder) {
         if (!line) {
             break;
         }
-        if (!line->empty()) {
-            decoder.decode_hex(*line);
-        }
+        decoder.decode_hex(*line);
     }
     return Done{};
 }

@@ -105,6 +105,11 @@ class Decode(SystemTest):
         process = self.decode('--hex', self.write('digits', f'\ufeff{ping(3).hex()}\r\n\r\n'.encode()))
         self.assertEqual(json_lines(process.stdout)[0].get('fields'), {'n': 3}, process.output())
 
+    def test_an_empty_line_of_digits_gets_its_line(self):
+        """A replay pairs the lines with its messages, and checks its schema with an empty one."""
+        process = self.decode('--hex', self.write('digits', f'\n{ping(3).hex()}\n'.encode()))
+        self.assertEqual([next(iter(line)) for line in json_lines(process.stdout)], ['undecoded', 'message'])
+
     def test_stdin_and_summary(self):
         path = self.write('messages.bin', ping(1) + ping(2) + ping(3))
         for args in ([], ['-']):
