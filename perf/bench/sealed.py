@@ -44,7 +44,7 @@ def link_rows(programs: Programs, wire: Wire, hosts: tuple[Host, Host], p99_max:
     """`hosts` are those of the wire's ends."""
     def sides(test: str, roles: tuple[str, str], arguments: Sequence[str]) -> tuple[Side, Side]:
         def sealed() -> Figures:
-            with secure_dirs((hosts[0], 'reader'), (hosts[1], 'reader')) as (first, other):
+            with secure_dirs((hosts[0], 'gateway'), (hosts[1], 'gateway')) as (first, other):
                 own = ['-D', f'secure-dir={first}'], ['-D', f'secure-dir={other}']
                 return inline(programs, wire, test, roles, arguments, own)()
         return sealed, inline(programs, wire, test, roles, arguments)

@@ -47,7 +47,7 @@ def write_secure_dir(folder: pathlib.Path) -> None:
                     '-subj', '/CN=echo.test', '-addext', 'subjectAltName=DNS:echo.test',
                     '-keyout', folder / 'key.pem', '-out', folder / 'certificate.pem'], capture_output=True, check=True)
     shutil.copy(folder / 'certificate.pem', folder / 'authority.pem')
-    (folder / 'roles').write_text('reader echo.test\n', encoding='ascii')
+    (folder / 'roles').write_text('gateway echo.test\n', encoding='ascii')
 
 
 def profile(echo_calls: str, what: str, folder: pathlib.Path, settings: list[str]) -> Profile:

@@ -18,7 +18,7 @@ class Sealed(SystemTest):
 
     def open(self, device, netns, address, queues):
         port = f'{device},ip={address}/24,queues={queues},fault={FAULTS}'
-        driver = SEALING.driver('reader', f'{self.dir}-{address}', '--port', port,
+        driver = SEALING.driver('gateway', f'{self.dir}-{address}', '--port', port,
                                 '--threading', 'dedicated' if queues == 2 else 'shared', '--hugepages', 'off', netns=netns)
         self.addCleanup(driver.finish)
         self.assertIn(f' queues={queues} ', driver.stdout)

@@ -9,7 +9,7 @@ from samples import rates_of
 def sealed_drivers(bench, *ports):
     sealing = Sealing()
     sealing.begin()
-    return sealing, [bench.started(sealing.driver('reader', os.path.join(bench.scratch, f'sealed{number}'), '--port', port))
+    return sealing, [bench.started(sealing.driver('gateway', os.path.join(bench.scratch, f'sealed{number}'), '--port', port))
                      for number, port in enumerate(ports)]
 
 
