@@ -60,7 +60,7 @@ bool looks_like_formula(std::string_view text, std::string_view ignored = " ") {
 template <char... kOthers>
 bool copy_plain(std::string_view& bytes, std::string& out) {
     const std::size_t length = base::plain_length<'\\', kOthers...>(bytes);
-    out.append(bytes.data(), length);
+    out.append(bytes.substr(0, length));
     bytes.remove_prefix(length);
     return !bytes.empty();
 }

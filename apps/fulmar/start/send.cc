@@ -149,6 +149,7 @@ class Sender {
 
     Status submit(std::span<const std::byte> request, std::uint64_t line) {
         Sent& sent = open_.emplace_back(line);
+        // NOLINTNEXTLINE(bugprone-unchecked-optional-access): send() has connected
         Status taken = requester_->request(
             request, options_.login.timeout(), [&sent](const Answer& answer) { sent.answer = answer; });
         if (!taken) {
@@ -169,6 +170,7 @@ class Sender {
 
     void poll(int descriptor = -1) {
         output_.flush();
+        // NOLINTNEXTLINE(bugprone-unchecked-optional-access): a request is open
         (void)requester_->poll(kSignalLook, descriptor);
         print_ended();
     }

@@ -123,7 +123,10 @@ TEST_CASE("topic: a long list of runs gets changes appended, and is whole again 
     CHECK(text.size() - before.size() < 400);
     CHECK(!is_whole(text));
     for (std::size_t length = before.size(); length <= text.size(); ++length) {
-        const auto runs = archive::Notes::parse(text.substr(0, length)).value().topics.at("t").runs.size();
+        const auto runs = archive::Notes::parse(text.substr(0, length))
+                              .value_or(archive::Notes{})
+                              .topics.at("t")
+                              .runs.size();
         CHECK((runs == sent.size() || (runs == sent.size() - 1 && length < text.size())));
     }
     std::string damaged = text;
