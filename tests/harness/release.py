@@ -19,7 +19,7 @@ def _run(*command, cwd):
 def _unpack(tree):
     """The release's sources, whole or not at all; the repository that they come from does not notice."""
     top = os.path.abspath(os.path.join(os.path.dirname(__file__), '..', '..'))
-    known = subprocess.run(['git', 'cat-file', '-e', f'{COMMIT}^{{COMMIT}}'], cwd=top, capture_output=True, check=False)
+    known = subprocess.run(['git', 'cat-file', '-e', f'{COMMIT}^{{commit}}'], cwd=top, capture_output=True, check=False)
     assert known.returncode == 0, (f'this repository does not hold the release, commit {COMMIT}: get it by "git fetch '
                                    '--unshallow", or say where its programs are by --release DIR')
     with tempfile.TemporaryDirectory(dir=os.path.dirname(tree)) as scratch:
