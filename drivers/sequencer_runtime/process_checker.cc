@@ -10,6 +10,7 @@
 #include <sys/wait.h>
 #include <thread>
 #include <unistd.h>
+#include <utility>
 
 #include "base/units.h"
 #include "config/text.h"
@@ -150,8 +151,20 @@ class ProcessCheck final : public sequencer::SnapshotChecker::Check {
     const std::shared_future<Status> result_;
 };
 
+/// The descriptors of a copy.
+int checked_file = ProgramCopy::kFile;
+int report_to_replica = ProgramCopy::kReport;
+
+/// In a fork, the program's objects may have these numbers for its own files. They get /dev/null, as its
+/// other files do.
+void move_own_descriptors() {
+    for (int* const own : {&checked_file, &report_to_replica}) {
+        (void)::dup2(STDOUT_FILENO, std::exchange(*own, ::dup(*own)));
+    }
+}
+
 void tell_replica(const std::string& text) {
-    if (::write(ProgramCopy::kReport, text.data(), text.size()) < 0 && errno != EINTR) {
+    if (::write(report_to_replica, text.data(), text.size()) < 0 && errno != EINTR) {
         (void)std::fprintf(stderr, "no replica awaits this check: unset %s\n", kCheckVariable);
         ::_exit(1);
     }
@@ -187,7 +200,7 @@ Status try_round_trip(std::uint32_t version, Application& fresh) {
 }
 
 bool is_trial() {
-    return ::lseek(ProgramCopy::kFile, 0, SEEK_END) == 0;
+    return ::lseek(checked_file, 0, SEEK_END) == 0;
 }
 
 }  // namespace
@@ -209,6 +222,7 @@ ProcessChecker::ProcessChecker(Duration timeout, const Interpreted& program) : t
 
 void ProcessChecker::fork_for(const std::string& group, std::uint32_t version, Application& fresh) {
     forks_[group] = std::make_shared<ProgramFork>([&] {
+        move_own_descriptors();
         tell_replica({kProgressMark});
         if (const Status tried = is_trial() ? try_round_trip(version, fresh) : Done{}; !tried) {
             return tell_replica(sequencer::brief_cause(tried.error().message) + "\n");
@@ -240,7 +254,7 @@ void serve_check(std::string_view group, std::uint32_t version, Application& fre
     (void)::prctl(PR_SET_PDEATHSIG, SIGKILL);  // A binary with capabilities has lost it.
     (void)::prctl(PR_SET_NAME, "fulmar-check");
     sequencer::SnapshotChecker::Request request{
-        .file = std::make_shared<DiskFile>(ProgramCopy::kFile, "the snapshot", 0, false),
+        .file = std::make_shared<DiskFile>(checked_file, "the snapshot", 0, false),
         .group = std::string(group),
         .acts_as = static_cast<std::uint32_t>(config::parse_int64(checked_version()).value_or(version))};
     if (const char* hash = std::getenv(kMigratedVariable)) {  // NOLINT(concurrency-mt-unsafe)
