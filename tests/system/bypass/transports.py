@@ -45,7 +45,7 @@ class Transports(SystemTest):
         archive = self.start([ARCHIVE, '--attach', driver.dir, '--archive-dir', f'{self.scratch}/archive', '--topic', 't'])
         self.assertEqual(publisher.wait(), 1)
         self.assertIn(f'an archive has started on the driver in {driver.dir}', publisher.stderr)
-        self.assertEqual((archive.stop(), driver.stop(), subscriber.stderr), (0, 0, ''))
+        self.assertEqual((archive.stop(), driver.stop(), subscriber.stderr), (0, 0, ''), driver.output() + archive.output())
 
     def test_on_memif_with_a_core(self):
         server, client = self.ends_of_memif()
