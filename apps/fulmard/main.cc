@@ -142,11 +142,13 @@ int run(drivers::DriverSettings settings, const watch::HttpOptions& http, const 
     const char* why = is_polled ? poll_until_end(**driver, idle, signal_fd, supervisor, directory)
                                 : wait_for_end(signal_fd, **driver, supervisor, directory);
     supervisor.tell_ending();
+    // It is read before the close, which may delete the directory itself.
+    const bool is_abandoned = directory.is_abandoned();
     // A client that ends the driver does so as in Aeron, and has no exit status to look at.
     const std::int64_t left =
-        (*driver)->terminate_requested() || directory.is_abandoned() ? 0 : drivers::drain_daemon(**driver);
+        (*driver)->terminate_requested() || is_abandoned ? 0 : drivers::drain_daemon(**driver);
     (*driver)->close();
-    if (directory.is_abandoned()) {
+    if (is_abandoned) {
         return report(directory.error(), kExitFailed);
     }
     if (left > 0) {
