@@ -23,7 +23,7 @@ HEADER = ROOT / 'drivers/bindings/c/fulmar/c.h'
 BASELINE = ROOT / 'drivers/bindings/c/libfulmar_c.abi'
 SONAME = 'libfulmar_c.so.1'
 VERSION_NODE = 'FULMAR_1'
-FUNCTIONS_MAX = 52
+FUNCTIONS_MAX = 53
 FUNCTION = re.compile(r'^(?!typedef)\w[\w *]*?\b(fulmar_\w+)\([^;]*\)(?=;)', re.M)
 # What to replace in the header, by what, and whether old programs still work then.
 PLANTS = {

@@ -1,7 +1,9 @@
 // The C library's publications and subscriptions.
 #include "drivers/bindings/c/streams.h"
 
+#include <algorithm>
 #include <utility>
+#include <vector>
 
 #include "connecting/links.h"
 #include "drivers/client_runtime/stream_events.h"
@@ -29,7 +31,23 @@ class PublicationObject final : public Offering {
         return offered ? accept(offered, position) : explain(offered, bytes.size());
     }
 
+    std::size_t offer_first(std::span<const fulmar_bytes> messages) override {
+        look_for_late_driver();
+        spans_.clear();
+        for (const fulmar_bytes& message : messages.first(std::min(messages.size(), kMessagesAtOnce))) {
+            if (message.data == nullptr) {
+                break;  // offer() judges it.
+            }
+            spans_.push_back(bytes_at(message.data, message.length));
+        }
+        const std::size_t taken = publication_->offer_many(spans_).count;
+        loop()->add_work(static_cast<int>(taken));
+        return taken;
+    }
+
   private:
+    static constexpr std::size_t kMessagesAtOnce = 256;
+
     void look_for_late_driver() {
         if (OwnDriver* driver = loop()->own_driver()) {
             if (const Instant now = loop()->now(); now >= next_driver_look_) {
@@ -77,6 +95,7 @@ class PublicationObject final : public Offering {
     Instant next_driver_look_;
     Instant next_look_;
     std::string why_not_connected_;
+    std::vector<std::span<const std::byte>> spans_;
 };
 
 class SubscriptionObject final : public Receiving {
@@ -185,6 +204,27 @@ fulmar_status fulmar_publication_offer_reserved(fulmar_publication* publication,
     size_t length, int64_t reserved_value, uint64_t* position) {
     return guarded(
         [&] { return Use<Offering>(publication)->offer(bytes_at(data, length), reserved_value, position); });
+}
+
+fulmar_status fulmar_publication_offer_many(
+    fulmar_publication* publication, const fulmar_bytes* messages, size_t count, size_t* taken) {
+    return guarded([&] {
+        std::size_t& done = result(taken);
+        const Use<Offering> use(publication);
+        const std::span all(count > 0 ? &required(messages, "the array of messages") : messages, count);
+        while (done < count) {
+            const std::size_t first = use->offer_first(all.subspan(done));
+            if (first == 0) {
+                const fulmar_status status =
+                    use->offer(bytes_at(all[done].data, all[done].length), 0, nullptr);
+                if (status != FULMAR_OK) {
+                    return status;
+                }
+            }
+            done += std::max<std::size_t>(first, 1);
+        }
+        return FULMAR_OK;
+    });
 }
 
 fulmar_status fulmar_subscription_open(

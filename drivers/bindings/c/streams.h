@@ -73,6 +73,8 @@ class Offering : public StreamObject {
 
     virtual fulmar_status offer(
         std::span<const std::byte> bytes, std::int64_t reserved_value, std::uint64_t* position) = 0;
+    /// Offers some first messages more quickly than offer() does, and returns how many.
+    virtual std::size_t offer_first(std::span<const fulmar_bytes> /*messages*/) { return 0; }
 
   protected:
     fulmar_status accept(OfferResult offered, std::uint64_t* position) {

@@ -43,6 +43,13 @@ jlong publication_offer(
     return position_or_wait(env, native, status, position);
 }
 
+jlong publication_offer_many(JNIEnv* env, jclass native, jlong publication, jlong messages, jint count) {
+    std::size_t taken = 0;
+    const fulmar_status status = fulmar_publication_offer_many(at<fulmar_publication>(publication),
+        at<fulmar_bytes>(messages), static_cast<std::size_t>(count), &taken);
+    return position_or_wait(env, native, taken > 0 ? FULMAR_OK : status, taken);
+}
+
 jlong topic_flush(JNIEnv* env, jclass native, jlong publication) {
     std::uint64_t position = 0;
     const fulmar_status status = fulmar_topic_writer_flush(at<fulmar_publication>(publication), &position);
@@ -77,6 +84,7 @@ bool bind_streams(const Binder& binder) {
            binder.add<publication_close>("publicationClose") &&
            binder.add<subscription_close>("subscriptionClose") &&
            binder.add<publication_offer>("publicationOffer") && binder.add<topic_flush>("topicFlush") &&
+           binder.add<publication_offer_many>("publicationOfferMany") &&
            binder.add<last_error>("lastError") && binder.add<subscription_poll>("subscriptionPoll") &&
            binder.add<topic_cursor>("topicCursor");
 }

@@ -56,6 +56,36 @@ TEST_CASE("c streams: messages come whole, and each refusal has its status") {
     fulmar_subscription_close(subscription);
 }
 
+TEST_CASE("c streams: an offer of many counts what it has written before each refusal") {
+    const Client client;
+    fulmar_publication* publication = nullptr;
+    fulmar_subscription* subscription = nullptr;
+    REQUIRE_OK(fulmar_subscription_open(client.handle, "aeron:ipc", 3, &subscription));
+    REQUIRE_OK(fulmar_publication_open(client.handle, "aeron:ipc?term-length=64k", 3, &publication));
+    offer(client, publication, "first");
+    const std::string too_long(9000, 'z');
+    const std::vector<fulmar_bytes> messages{
+        {"a", 1}, {nullptr, 0}, {too_long.data(), 5000}, {too_long.data(), 9000}, {"b", 1}, {nullptr, 1}};
+    std::size_t taken = 9;
+    REQUIRE_OK(fulmar_publication_offer_many(publication, nullptr, 0, &taken));
+    CHECK(taken == 0);
+    expect_error(
+        fulmar_publication_offer_many(publication, messages.data(), 6, &taken), FULMAR_TOO_LONG, "9000");
+    CHECK(taken == 3);
+    expect_error(fulmar_publication_offer_many(publication, &messages[4], 2, &taken), FULMAR_INVALID, "NULL");
+    CHECK(taken == 1);
+    const std::vector<fulmar_bytes> flood(2000, {"c", 1});
+    CHECK(fulmar_publication_offer_many(publication, flood.data(), flood.size(), &taken) ==
+          FULMAR_BACK_PRESSURED);
+    CHECK(taken > 256);
+    const auto received = collect(client, fulmar_subscription_poll, subscription, 5 + taken);
+    REQUIRE(received.size() == 5 + taken);
+    CHECK(received[1].text + received[2].text + received[3].text + received[4].text + received[5].text ==
+          "a" + too_long.substr(0, 5000) + "bc");
+    fulmar_publication_close(publication);
+    fulmar_subscription_close(subscription);
+}
+
 TEST_CASE("c streams: a program that ends at once loses nothing, and an event loop gets it all") {
     constexpr int kCount = 20'000;
     bool closes = false;

@@ -2,6 +2,7 @@ import fulmar.FulmarException;
 import fulmar.TopicReader;
 import fulmar.TopicWriter;
 import fulmar.Transport;
+import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -39,10 +40,10 @@ final class TopicCases {
                 return;
             }
             TopicWriter writer = transport.publishTopic("t");
-            long position = 0;
-            for (byte letter = 'a'; letter <= 'c'; ++letter) {
-                position = writer.send(new byte[] {letter});
-            }
+            ByteBuffer letters = ByteBuffer.wrap(new byte[] {'a', 'b'});
+            writer.sendMany(List.of(letters.slice(0, 1), letters.position(1)), Duration.ofSeconds(10));
+            Cases.check(writer.offerMany(List.of()) == 0 && letters.remaining() == 1, "a list's buffers stay as they are");
+            long position = writer.send(new byte[] {'c'});
             Cases.check(writer.flush() == position, "the flush returns the last position");
             writer.close();
             List<String> cursors = new ArrayList<>();

@@ -31,6 +31,23 @@ class Streams(PythonTest):
         self.assertEqual([message.data for message in received], messages)
         self.assertEqual(received[-1].index, positions.result()[-1])
 
+    def test_offer_many_writes_all_or_says_how_many(self):
+        messages = [b'%d' % number * (number % 50 * 100) for number in range(1000)]
+        with (fulmar.Subscription(self.channel, 7) as subscription, fulmar.Publication(self.channel, 7) as publication,
+              ThreadPoolExecutor(1) as pool):
+            offered = pool.submit(publication.offer_many, iter(messages))
+            self.assertEqual([subscription.receive(30).data for _ in messages], messages)
+            offered.result()
+            for wrong, kind in (('text', TypeError), (bytes(1 << 20), ValueError)):
+                with self.assertRaises(kind) as raised:
+                    publication.offer_many([b'a', bytearray(b'b'), wrong, b'c'])
+                self.assertEqual(raised.exception.written, 2)
+            with self.assertRaises(TimeoutError) as raised:
+                publication.offer_many([bytes(1000)] * 5000, timeout=0.3)
+            received = [subscription.receive(30).data for _ in range(4 + raised.exception.written)]
+            publication.offer(b'last')
+            self.assertEqual(received[:5] + [subscription.receive(30).data], [b'a', b'b', b'a', b'b', bytes(1000), b'last'])
+
     def test_a_raw_server_answers_each_sender(self):
         self.driver('--port', 'udp', '--allow-raw')
         port = udp_port()

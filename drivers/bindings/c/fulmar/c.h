@@ -385,7 +385,7 @@ int fulmar_is_snapshot_check(void);
 
 /* ---- the bench: replicas in memory, which lag, crash and restart, and must all compute the same */
 
-/* An input of the bench. */
+/* An input of the bench, or a message of fulmar_publication_offer_many(). */
 typedef struct fulmar_bytes {
     const void* data; /* the content */
     size_t length;    /* in bytes */
@@ -467,6 +467,10 @@ fulmar_status fulmar_publication_offer(
  * (IPv4 address in host byte order) << 16 | port. A topic's writer takes only 0. */
 fulmar_status fulmar_publication_offer_reserved(fulmar_publication* publication, const void* data,
     size_t length, int64_t reserved_value, uint64_t* position);
+/* Offers messages in order until one is refused, and returns that one's status. It costs less than a loop of
+ * offers. With each status, *taken is the number of messages that were written. */
+fulmar_status fulmar_publication_offer_many(
+    fulmar_publication* publication, const fulmar_bytes* messages, size_t count, size_t* taken);
 
 /* Opens a stream for reading. */
 fulmar_status fulmar_subscription_open(

@@ -4,7 +4,7 @@ import contextlib
 import datetime
 import itertools
 import select
-from collections.abc import AsyncIterator, Callable, Iterator
+from collections.abc import AsyncIterator, Callable, Iterable, Iterator
 from typing import NamedTuple, Self
 
 from . import _native
@@ -100,6 +100,25 @@ class _Offering(_Stream):
             if not self._idle(deadline):
                 raise TimeoutError(f'the message was not written within {timeout} s: {result}')
         return result
+
+    def offer_many(self, messages: Iterable[Bytes], timeout: float | None = TIMEOUT) -> None:
+        """Writes each message as offer() does, but costs less. `timeout` bounds each pause.
+
+        An exception has the attribute `written`, which is the number of messages that were written before it.
+        """
+        written, deadline = 0, None
+        try:
+            batch = tuple(messages)
+            while written < len(batch):
+                result = _native.publication_offer_many(self._handle(), batch, written)
+                if not isinstance(result, str):
+                    written, deadline = written + result, None
+                elif not self._idle(deadline := deadline or Deadline(timeout)):
+                    raise TimeoutError(f'the next message was not written within {timeout} s: {result}')
+        except Exception as error:
+            setattr(error, 'written', written)
+            error.add_note(f'{written} messages were written')
+            raise
 
 
 class Publication(_Offering):

@@ -256,6 +256,39 @@ static PyObject* publication_offer(PyObject* Py_UNUSED(module), PyObject* const*
     return position_or_wait(status, position);
 }
 
+/* Takes (handle, tuple of messages, index of the first). Returns the number that were written, or a text as
+ * an offer does. It raises only for the first message, so the caller always knows that number. */
+static PyObject* publication_offer_many(PyObject* Py_UNUSED(module), PyObject* args) {
+    enum { kAtOnce = 64 };
+    PyObject* handle = NULL;
+    PyObject* all = NULL;
+    Py_ssize_t first = 0;
+    if (!PyArg_ParseTuple(args, "OO!n", &handle, &PyTuple_Type, &all, &first)) {
+        return NULL;
+    }
+    Py_buffer views[kAtOnce];
+    fulmar_bytes messages[kAtOnce];
+    size_t count = 0;
+    for (; count < kAtOnce && first < PyTuple_Size(all); ++count, ++first) {
+        PyObject* message = PyTuple_GetItem(all, first);
+        if (message == NULL || !to_bytes(message, &views[count])) {
+            if (count == 0) {
+                return NULL;
+            }
+            PyErr_Clear();
+            break;
+        }
+        messages[count] = (fulmar_bytes){views[count].buf, (size_t)views[count].len};
+    }
+    size_t taken = 0;
+    const fulmar_status status =
+        fulmar_publication_offer_many(PyLong_AsVoidPtr(handle), messages, count, &taken);
+    while (count > 0) {
+        release_bytes(&views[--count]);
+    }
+    return position_or_wait(taken > 0 ? FULMAR_OK : status, taken);
+}
+
 static PyObject* topic_writer_flush(PyObject* Py_UNUSED(module), PyObject* handle) {
     uint64_t position = 0;
     const fulmar_status status = fulmar_topic_writer_flush(PyLong_AsVoidPtr(handle), &position);
@@ -303,6 +336,7 @@ PyMethodDef connection_functions[] = {
     {"publication_open", publication_open, METH_VARARGS, NULL},
     {"publication_close", client_close, METH_O, NULL}, /* It may wait, and frees no batch. */
     {"publication_offer", FAST(publication_offer), NULL},
+    {"publication_offer_many", publication_offer_many, METH_VARARGS, NULL},
     {"subscription_open", subscription_open, METH_VARARGS, NULL},
     {"subscription_close", subscription_close, METH_O, NULL},
     {"subscription_poll", subscription_poll, METH_O, NULL},

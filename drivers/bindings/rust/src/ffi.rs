@@ -242,6 +242,12 @@ extern "C" {
         reserved_value: i64,
         position: &mut u64,
     ) -> Status;
+    pub fn fulmar_publication_offer_many(
+        publication: Handle,
+        messages: *const fulmar_bytes,
+        count: usize,
+        taken: &mut usize,
+    ) -> Status;
     pub fn fulmar_subscription_open(client: Handle, channel: Text, stream_id: i32, opened: &mut Handle) -> Status;
     pub fn fulmar_subscription_close(subscription: Handle);
     pub fn fulmar_subscription_poll(subscription: Handle, batch: &mut *const fulmar_batch) -> Status;

@@ -84,6 +84,28 @@ impl Publication {
         self.persist(timeout, "the message was not written", |handle| offer(handle, message, 0))
     }
 
+    /// Writes each message as [`Publication::send`] does, but costs less. `timeout` bounds each pause.
+    ///
+    /// The slice advances past each message that was written, so after an error it holds the others.
+    pub fn send_many<M: AsRef<[u8]>>(&mut self, messages: &mut &[M], timeout: Duration) -> Result<()> {
+        const AT_ONCE: usize = 64;
+        while !messages.is_empty() {
+            let described: [_; AT_ONCE] = std::array::from_fn(|at| {
+                let data = messages.get(at).map_or(&[][..], AsRef::as_ref);
+                ffi::fulmar_bytes { data: data.as_ptr(), length: data.len() }
+            });
+            let count = messages.len().min(AT_ONCE);
+            let taken = self.persist(timeout, "the next message was not written", |handle| {
+                let mut taken = 0;
+                // SAFETY: the library copies the data.
+                let status = unsafe { ffi::fulmar_publication_offer_many(handle, described.as_ptr(), count, &mut taken) };
+                Offer::of(if taken > 0 { ffi::OK } else { status }, taken as u64)
+            })?;
+            *messages = &messages[taken as usize..];
+        }
+        Ok(())
+    }
+
     /// Repeats an attempt until it gives a position.
     pub(crate) fn persist(
         &self,

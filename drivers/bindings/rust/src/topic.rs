@@ -77,6 +77,11 @@ impl TopicWriter {
         self.0.send(message, timeout)
     }
 
+    /// Writes messages as [`Publication::send_many`] does.
+    pub fn send_many<M: AsRef<[u8]>>(&mut self, messages: &mut &[M], timeout: Duration) -> Result<()> {
+        self.0.send_many(messages, timeout)
+    }
+
     /// Waits until all that was written is durable, and returns that position.
     ///
     /// [`ErrorKind::Failed`](crate::ErrorKind::Failed) says once that some messages were not recorded.

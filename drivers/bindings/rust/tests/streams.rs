@@ -42,6 +42,21 @@ fn messages_arrive_whole_with_their_positions_and_reserved_values() {
 }
 
 #[test]
+fn send_many_leaves_the_messages_that_it_has_not_written() {
+    let (_, mut publication, mut subscription) = pair(77);
+    let mut all: Vec<Vec<u8>> = (0..100).map(|number| vec![number; number.into()]).collect();
+    all[70] = vec![0; 9000];
+    let mut rest = &all[..];
+    assert_eq!(publication.send_many(&mut rest, PATIENCE).unwrap_err().kind(), ErrorKind::TooLong);
+    assert_eq!(rest.len(), 30);
+    rest = &rest[1..];
+    publication.send_many(&mut rest, PATIENCE).unwrap();
+    assert!(rest.is_empty());
+    all.remove(70);
+    assert!(all.iter().all(|message| *message == next(&mut subscription)));
+}
+
+#[test]
 fn a_panic_in_a_handler_loses_no_later_message() {
     let (_, mut publication, mut subscription) = pair(2);
     for text in ["a", "b", "c"] {

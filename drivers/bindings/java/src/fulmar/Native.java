@@ -75,6 +75,8 @@ final class Native {
     /** These two return a position, or -1 if the caller must wait. {@link #lastError} then says why. */
     static native long publicationOffer(long publication, long data, int length, long reservedValue);
     static native long topicFlush(long publication);
+    /** Takes an array of fulmar_bytes, and returns how many were written, or -1. It throws only for the first. */
+    static native long publicationOfferMany(long publication, long messages, int count);
     static native byte[] lastError();
     /** Returns a batch, or 0 for an empty one. */
     static native long subscriptionPoll(long subscription);

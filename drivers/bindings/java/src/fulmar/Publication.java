@@ -2,10 +2,15 @@ package fulmar;
 
 import java.nio.ByteBuffer;
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.TimeoutException;
 
 /** Writes to a stream. It serves the thread of its {@link Transport}. */
 public sealed class Publication implements AutoCloseable permits TopicWriter {
+    private static final int MESSAGES_AT_ONCE = 256;
+    private static final int BYTES_AT_ONCE = 32 * 1024;
+    private static final int ENTRY = 16; // the length of a fulmar_bytes
+
     final Transport transport;
     final long handle;
     private final Memory memory = new Memory();
@@ -45,6 +50,50 @@ public sealed class Publication implements AutoCloseable permits TopicWriter {
     /** Does the same for all the bytes, and waits for up to ten seconds. */
     public final long send(byte[] message) throws InterruptedException, TimeoutException {
         return send(ByteBuffer.wrap(message), Transport.TIMEOUT);
+    }
+
+    /**
+     * Writes the first buffers as {@link #offer} does, but costs less. It never waits, and throws only for the first buffer.
+     *
+     * @return how many were written; offer the others again
+     */
+    public final int offerMany(List<ByteBuffer> messages) {
+        return (int) Math.max(0, offerFilled(fill(messages)));
+    }
+
+    /**
+     * Writes each buffer as {@link #send} does, but costs less. The timeout bounds each pause.
+     *
+     * @throws TimeoutException with a text that says how many were written
+     */
+    public final void sendMany(List<ByteBuffer> messages, Duration timeout) throws InterruptedException, TimeoutException {
+        for (int written = 0; written < messages.size(); ) {
+            int count = fill(messages.subList(written, messages.size()));
+            long taken = offerFilled(count);
+            written += (int) (taken >= 0 ? taken : transport.await(() -> offerFilled(count), timeout,
+                written + " messages were written, and the next one was not"));
+        }
+    }
+
+    private long offerFilled(int count) {
+        return Native.publicationOfferMany(handle, memory.address, count);
+    }
+
+    /** Copies some messages, behind an array that describes them. Returns how many. */
+    private int fill(List<ByteBuffer> messages) {
+        int count = 0;
+        long length = 0;
+        for (; count < Math.min(messages.size(), MESSAGES_AT_ONCE) && length < BYTES_AT_ONCE; count++) {
+            length += messages.get(count).remaining();
+        }
+        memory.reserve(count * ENTRY + length, 0);
+        for (int i = 0, at = count * ENTRY; i < count; i++) {
+            ByteBuffer message = messages.get(i);
+            memory.bytes.putLong(i * ENTRY, memory.address + at).putLong(i * ENTRY + 8, message.remaining());
+            memory.bytes.put(at, message, message.position(), message.remaining());
+            at += message.remaining();
+        }
+        return count;
     }
 
     private long offer(int length) {
