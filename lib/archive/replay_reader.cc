@@ -181,7 +181,7 @@ void ReplayReader::plan_blocks(Piece& piece, const Range& range) {
     piece.blocks_.clear();
     for (;;) {
         const SidecarEntry& entry = sidecar_.entry();
-        piece.blocks_.push_back({entry.length, entry.covered(), entry.checksum});
+        piece.blocks_.push_back({entry.length, entry.covered(), entry.checksum, entry.turn});
         length += entry.covered();
         read_position_ = entry.end();
         // Behind the header of padding the file has a hole, which nobody reads.

@@ -61,15 +61,18 @@ class ReplayReader final : public StorageUser {
         /// A sidecar vouched for it.
         [[nodiscard]] bool is_covered() const { return !blocks_.empty(); }
 
-      private:
-        friend class ReplayReader;
-        enum class State : std::uint8_t { kFree, kPlanned, kReading, kReady };
         /// A block that has to have this checksum; they follow one another from kHeadroom on.
         struct Block {
             std::int64_t length = 0;   ///< of the stream
             std::int64_t covered = 0;  ///< bytes in the file
             std::uint32_t checksum = 0;
+            std::int64_t turn = 0;  ///< as its SidecarEntry has it
         };
+        [[nodiscard]] const std::vector<Block>& blocks() const { return blocks_; }
+
+      private:
+        friend class ReplayReader;
+        enum class State : std::uint8_t { kFree, kPlanned, kReading, kReady };
         State state_ = State::kFree;
         std::int64_t from_ = 0;  ///< of what is read
         std::vector<Block> blocks_;

@@ -11,15 +11,23 @@ namespace fulmar::archive {
 struct TopicSchema : sbe::Schema<"fulmar.archive.topics", 7181, 2> {};
 
 /// An archive that knows this schema gives this as its protocol's version. Aeron's clients ignore the patch.
-inline constexpr std::int32_t kTopicsProtocolVersion = kControlProtocolVersion | 100;
+inline constexpr std::int32_t kTopicsProtocolVersion = kControlProtocolVersion | 101;
 [[nodiscard]] constexpr bool knows_topics(std::int32_t protocol_version) {
-    return (protocol_version & 0xff) >= (kTopicsProtocolVersion & 0xff);
+    return (protocol_version & 0xff) >= 100;
+}
+[[nodiscard]] constexpr bool knows_fetches(std::int32_t protocol_version) {
+    return (protocol_version & 0xff) >= 101;
 }
 
 /// An answer with this many runs, and with the few that follow them, fits a control stream's message.
 inline constexpr std::size_t kOpenRunsMax = 64;
 inline constexpr std::size_t kNextRunsMax = 6;
 inline constexpr std::size_t kTopicChannelMax = 512;
+
+/// A reader fetches a run of up to this length, and needs no replay for it.
+inline constexpr std::int64_t kShortRunMax = 64 * 1024;
+/// A reader fetches so many runs ahead.
+inline constexpr std::size_t kFetchesAhead = 16;
 
 /// Returns how many slices fit an answer beside so many runs.
 [[nodiscard]] constexpr std::size_t slices_max(std::size_t runs) {
@@ -107,5 +115,16 @@ struct TimeRequest : sbe::Message<TopicSchema, "TimeRequest", 3, ControlSessionI
 /// Has a recording subscription return after a restart or a failure, until it is stopped.
 struct KeepRecordingRequest : sbe::Message<TopicSchema, "KeepRecordingRequest", 4, ControlSessionId,
                                   CorrelationId, sbe::Field<"subscriptionId", 3, std::int64_t>> {};
+
+/// Asks for the frames of a stopped recording of up to kShortRunMax bytes, which come as FetchedParts. The
+/// archive may send only its first frames, or none. The reader replays the rest, and learns of errors there.
+struct FetchRequest
+    : sbe::Message<TopicSchema, "FetchRequest", 5, ControlSessionId, CorrelationId, RecordingId> {};
+
+/// position: where the first part begins.  slices: their ranks are turns as the checksums have them.
+struct FetchedPart : sbe::Message<TopicSchema, "FetchedPart", 6, ControlSessionId, CorrelationId,
+                         sbe::Field<"position", 3, std::int64_t>, sbe::Field<"termLength", 4, std::int32_t>,
+                         sbe::Field<"isLast", 5, std::uint8_t>, sbe::Data<"frames", 6, sbe::VarBytes>,
+                         sbe::Data<"slices", 7, sbe::VarBytes>> {};
 
 }  // namespace fulmar::archive

@@ -35,6 +35,7 @@ struct RunFacts {
     std::int64_t damage_to = 0;
 
     [[nodiscard]] bool is_open() const { return state == RunState::kOpen; }
+    [[nodiscard]] bool is_short() const { return !is_open() && end - start <= kShortRunMax; }
     [[nodiscard]] bool is_same_stream(const RunFacts& other) const {
         return session_id == other.session_id && initial_term_id == other.initial_term_id;
     }
@@ -60,6 +61,15 @@ struct Slice {
     bool operator==(const Slice&) const = default;
 };
 inline constexpr std::int64_t kSliceMsMax = 900;
+
+[[nodiscard]] inline std::vector<Slice> slices_of(std::span<const std::byte> bytes) {
+    std::vector<Slice> slices;
+    for (; bytes.size() >= sizeof(Slice); bytes = bytes.subspan(sizeof(Slice))) {
+        slices.push_back({std::max<std::int64_t>(base::load_le<std::int64_t>(bytes.data(), 0), 0),
+            std::max<std::int64_t>(base::load_le<std::int64_t>(bytes.data(), 8), 0)});
+    }
+    return slices;
+}
 
 /// The archive lacks the end of a writer's stream up to `until`, and waits for it on another stream.
 struct Resend {
@@ -152,11 +162,7 @@ inline void put_topic(sbe::Encoder<TopicAnswer>& to, const TopicState& topic) {
     topic.commits = from.get<"commits">().value_or(0);
     topic.resend = {
         from.get<"resendStreamId">().value_or(0), position(from.get<"resendUntil">().value_or(0))};
-    const std::span<const std::byte> slices = from.data<"slices">();
-    for (std::size_t at = 0; at + sizeof(Slice) <= slices.size(); at += sizeof(Slice)) {
-        topic.slices.push_back({position(base::load_le<std::int64_t>(slices.data() + at, 0)),
-            position(base::load_le<std::int64_t>(slices.data() + at, 8))});
-    }
+    topic.slices = slices_of(from.data<"slices">());
     return topic;
 }
 

@@ -92,6 +92,11 @@ struct Session::Receiver {
             session->on_listed<TopicAnswerHandler>(answer.get<"correlationId">(), answer);
         }
     }
+    void operator()(const sbe::Decoder<archive::FetchedPart>& part) const {
+        if (is_ours(part)) {
+            session->on_listed<FetchedPartHandler>(part.get<"correlationId">(), part);
+        }
+    }
     /// Having read it is the answer: the archive looks at whether its response stream is connected.
     void operator()(const sbe::Decoder<archive::Ping>&) const {}
 };
@@ -258,10 +263,10 @@ void Session::on_message(std::span<const std::byte> message) {
     if (ended_) {
         return;
     }
-    const sbe::Error error =
-        sbe::read_header<archive::TopicSchema>(message)
-            ? sbe::dispatch<sbe::Messages<archive::TopicAnswer>>(message, Receiver{this, message})
-            : sbe::dispatch<SessionResponse>(message, Receiver{this, message});
+    const sbe::Error error = sbe::read_header<archive::TopicSchema>(message)
+                                 ? sbe::dispatch<sbe::Messages<archive::TopicAnswer, archive::FetchedPart>>(
+                                       message, Receiver{this, message})
+                                 : sbe::dispatch<SessionResponse>(message, Receiver{this, message});
     // Later versions may send what we do not know; the rest has to be right.
     if (error && error.fault != sbe::Fault::kWrongTemplate) {
         report({ArchiveErrorCode::kBadResponse, "the archive sent an invalid message: " + text_of(error)});

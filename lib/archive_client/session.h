@@ -36,10 +36,13 @@ struct SessionInit {
 };
 
 using TopicAnswerHandler = std::function<void(const sbe::Decoder<archive::TopicAnswer>&)>;
+using FetchedPartHandler = std::function<void(const sbe::Decoder<archive::FetchedPart>&)>;
 
 /// What a listing is asked for: the handler of each thing listed, and how many there may be.
 struct Listing {
-    std::variant<std::monostate, RecordingHandler, RecordingSubscriptionHandler, TopicAnswerHandler> handler;
+    std::variant<std::monostate, RecordingHandler, RecordingSubscriptionHandler, TopicAnswerHandler,
+        FetchedPartHandler>
+        handler;
     std::int64_t limit = 0;
 };
 

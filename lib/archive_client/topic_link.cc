@@ -95,7 +95,7 @@ ArchiveStatus TopicLink::connect(Instant now) {
     return Done{};
 }
 
-ArchiveStatus TopicLink::step(Instant now) {
+ArchiveStatus TopicLink::step(Instant now, bool may_ask) {
     if (archive_ == nullptr) {
         return connect(now);
     }
@@ -119,7 +119,7 @@ ArchiveStatus TopicLink::step(Instant now) {
         }
         user_.on_answer();
     }
-    if (error_) {
+    if (error_ || !may_ask) {
         return Done{};
     }
     archive_->cancel(request_);
@@ -145,14 +145,14 @@ bool TopicLink::is_final(const ArchiveError& error) const {
     }
 }
 
-void TopicLink::poll(Instant now) {
+void TopicLink::poll(Instant now, bool may_ask) {
     if (error_) {
         return drop();
     }
     // A handshake takes several polls, however seldom they come.
     const Duration pause = now - std::min(std::exchange(polled_at_, now), now);
     options_.message_timeout = std::clamp(pause * kHandshakePolls, kArchiveSilenceMax, seconds(600));
-    const ArchiveStatus done = step(now);
+    const ArchiveStatus done = step(now, may_ask);
     if (done) {
         return;
     }

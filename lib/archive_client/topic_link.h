@@ -63,7 +63,8 @@ class TopicLink {
     TopicLink(const TopicLink&) = delete;
     TopicLink& operator=(const TopicLink&) = delete;
 
-    void poll(Instant now);
+    /// Without `may_ask`, a question that is due waits for the next poll.
+    void poll(Instant now, bool may_ask = true);
     /// Returns whether a poll has something to do. It reads no clock.
     [[nodiscard]] bool has_news() const;
     /// The next poll replaces the open question. `at_once`: the archive is not to hold its answer.
@@ -92,7 +93,7 @@ class TopicLink {
     void close();
 
   private:
-    [[nodiscard]] ArchiveStatus step(Instant now);
+    [[nodiscard]] ArchiveStatus step(Instant now, bool may_ask);
     [[nodiscard]] ArchiveStatus connect(Instant now);
     [[nodiscard]] bool is_final(const ArchiveError& error) const;
     void drop();

@@ -373,7 +373,8 @@ TopicReading::Step TopicReading::step_by_slices(std::int64_t next_number, bool i
             continue;
         }
         knows_all = false;
-        if (track.read_to < run->end && slices_wanted_.run < 0) {
+        const bool awaits_fetch = track.fetched != nullptr && !track.has_had_image;
+        if (track.read_to < run->end && slices_wanted_.run < 0 && !awaits_fetch) {
             slices_wanted_ = {entry.first, track.read_to};
             link_.ask_again(true);
         }
@@ -434,6 +435,8 @@ void TopicReading::start_next() {
     }
     Track& track = tracks_.try_emplace(number, run->entry).first->second;
     track.is_started = true;
+    replays_.take_fetched(track, number);
+    has_begun_fetched_ = track.fetched != nullptr && replays_.has_fetched_ahead();
     if (number >= next_run_) {
         next_run_ = number + 1;
         witness_ = run->witness();
@@ -482,7 +485,21 @@ int TopicReading::read(Tracks::value_type& entry, std::int64_t limit, int frame_
     if (run == nullptr) {
         return 0;
     }
+    at_hand_.run = number;
+    Header::Stream stream{run->session_id, link_.topic().summary.stream_id, run->initial_term_id};
+    const auto on_frame = [this, &stream, &at = track](
+                              std::span<const std::byte> frame, const Header& header) {
+        if (header.position() > at.resume) {
+            deliver(at, frame, Header(header.frame(), header.frame_length(), header.position(), stream));
+        }
+    };
     const bool is_live = live_.image_of(track, *run) != nullptr;
+    if (const auto fetched = is_live ? nullptr : track.fetched) {
+        stream.position_bits_to_shift = fetched->position_bits_to_shift();
+        const int frames = fetched->poll(on_frame, stream, limit, frame_limit);
+        track.read_to = std::max(track.read_to, fetched->position());
+        return frames;
+    }
     Subscription* source = is_live ? live_.subscription() : replays_.subscription();
     if (source == nullptr) {
         return 0;
@@ -493,15 +510,7 @@ int TopicReading::read(Tracks::value_type& entry, std::int64_t limit, int frame_
         return 0;
     }
     track.has_had_image = track.has_had_image || !is_live;
-    at_hand_.run = number;
-    const Header::Stream stream{run->session_id, link_.topic().summary.stream_id, run->initial_term_id,
-        image->position_bits_to_shift()};
-    const auto on_frame = [this, &stream, &at = track](
-                              std::span<const std::byte> frame, const Header& header) {
-        if (header.position() > at.resume) {
-            deliver(at, frame, Header(header.frame(), header.frame_length(), header.position(), stream));
-        }
-    };
+    stream.position_bits_to_shift = image->position_bits_to_shift();
     const int frames = is_live ? live_.poll(*image, on_frame, frame_limit)
                                : image->bounded_poll(on_frame, limit, frame_limit);
     track.read_to = std::max(track.read_to, image->position());
@@ -517,7 +526,8 @@ int TopicReading::poll(int frame_limit) {
         on_lost();
     }
     const Instant now = link_.client().now();
-    link_.poll(now);
+    // The next run would make a new question out of date.
+    link_.poll(now, /*may_ask=*/!std::exchange(has_begun_fetched_, false));
     if (link_.error()) {
         live_.leave();
         return 0;
@@ -530,6 +540,9 @@ int TopicReading::poll(int frame_limit) {
                 link_.ask_again(true);
                 break;
             }
+        }
+        if (!link_.error()) {
+            replays_.fetch_ahead(next_run_);
         }
         start_next();
         if (options_.is_live) {

@@ -107,6 +107,7 @@ class TopicReading : private TopicLink::User {
     bool is_polling_ = false;
     bool must_start_over_ = false;
     bool is_settled_ = false;
+    bool has_begun_fetched_ = false;  // in the last poll, and further ones follow
 };
 
 }  // namespace fulmar::archive_client

@@ -79,7 +79,53 @@ ArchiveStatus TrackReplays::request(Track& track, const archive::RunFacts& run, 
     return Done{};
 }
 
+void TrackReplays::fetch_ahead(std::int64_t next_run) {
+    ArchiveClient& archive = *link_.archive();
+    for (; !ahead_.empty() && ahead_.begin()->first < next_run; ahead_.erase(ahead_.begin())) {
+        ahead_.begin()->second->cancel(archive);
+    }
+    // Requests that leave together share their wake-ups.
+    if (ahead_.size() > archive::kFetchesAhead / 2 || !archive::knows_fetches(archive.protocol_version())) {
+        return;
+    }
+    const auto& runs = link_.topic().runs;
+    for (auto next = runs.lower_bound(std::max(next_run, next_fetch_));
+         next != runs.end() && ahead_.size() < archive::kFetchesAhead; ++next) {
+        const auto& [number, run] = *next;
+        next_fetch_ = number + 1;
+        if (run.is_short() && run.entry == run.start && run.start < run.end) {
+            if (auto fetched = FetchedRun::ask(archive, number, run)) {
+                ahead_.emplace(number, std::move(fetched));
+            }
+        }
+    }
+}
+
+void TrackReplays::take_fetched(Track& track, std::int64_t number) {
+    if (const auto found = ahead_.find(number);
+        found != ahead_.end() && found->second->position() == track.read_to) {
+        track.fetched = std::move(ahead_.extract(found).mapped());
+        look_at_fetched(track);
+    }
+}
+
+void TrackReplays::look_at_fetched(Track& track) {
+    if (link_.archive() == nullptr || !track.fetched->look(*link_.archive())) {
+        return;
+    }
+    if (!track.fetched->has_frame() || track.fetched->position() != track.read_to) {
+        return stop(track);
+    }
+    if (!std::exchange(track.has_had_image, true)) {
+        track.slices.assign(track.fetched->slices());
+        has_served_ = true;
+    }
+}
+
 void TrackReplays::advance(Track& track, const archive::RunFacts& run, Instant now) {
+    if (track.fetched != nullptr) {
+        return look_at_fetched(track);
+    }
     if (track.replay_id != -1) {
         if (image_of(track) != nullptr) {
             track.has_had_image = true;
@@ -121,11 +167,15 @@ void TrackReplays::give_up(Track& track, Instant now) {
 void TrackReplays::stop(Track& track) {
     if (ArchiveClient* archive = link_.archive()) {
         archive->cancel(track.request);
+        if (track.fetched != nullptr) {
+            track.fetched->cancel(*archive);
+        }
         if (track.replay_id != -1) {
             const auto asked = archive->async_stop_replay(track.replay_id);
             archive->cancel(asked ? *asked : -1);
         }
     }
+    track.fetched.reset();
     track.request = track.replay_id = -1;
     track.has_had_image = false;
     track.due = {};
@@ -134,6 +184,12 @@ void TrackReplays::stop(Track& track) {
 void TrackReplays::close() {
     subscription_ = {};
     channel_.clear();
+    for (const auto& [number, fetched] : std::exchange(ahead_, {})) {
+        if (ArchiveClient* archive = link_.archive()) {
+            fetched->cancel(*archive);
+        }
+    }
+    next_fetch_ = 0;
 }
 
 Image* TrackReplays::image_of(const Track& track) const {

@@ -5,9 +5,12 @@
 #include <algorithm>
 #include <cstdint>
 #include <functional>
+#include <map>
+#include <memory>
 #include <string>
 
 #include "archive/topic_state.h"
+#include "archive_client/topic_fetch.h"
 #include "archive_client/topic_link.h"
 #include "archive_client/topic_merge.h"
 #include "client/requested.h"
@@ -34,6 +37,7 @@ struct Track {
     RunSlices slices;
 
     // The replay.
+    std::shared_ptr<FetchedRun> fetched;  ///< It comes first, and usually is all of the run.
     std::int64_t request = -1;
     std::int64_t replay_id = -1;
     bool has_had_image = false;
@@ -41,7 +45,7 @@ struct Track {
     std::int64_t asked_from = 0;
     int failures = 0;  ///< in a row, without progress
 
-    [[nodiscard]] bool is_replaying() const { return request != -1 || replay_id != -1; }
+    [[nodiscard]] bool is_replaying() const { return fetched != nullptr || request != -1 || replay_id != -1; }
 };
 
 /// Asks for the replays of a reader's tracks, which all come to one subscription.
@@ -54,6 +58,11 @@ class TrackReplays {
     /// Takes the next step towards a replay of the run from the track's place on.
     void advance(Track& track, const archive::RunFacts& run, Instant now);
     void stop(Track& track);
+    /// Asks for the short runs from this one on.
+    void fetch_ahead(std::int64_t next_run);
+    /// Gives a track that begins its run what was fetched for it.
+    void take_fetched(Track& track, std::int64_t number);
+    [[nodiscard]] bool has_fetched_ahead() const { return !ahead_.empty(); }
     /// The session has ended. Each track has to be stopped too.
     void close();
 
@@ -66,6 +75,7 @@ class TrackReplays {
     [[nodiscard]] Result<bool> subscribe(const ArchiveClient& archive);
     [[nodiscard]] ArchiveStatus request(Track& track, const archive::RunFacts& run, Instant now);
     void give_up(Track& track, Instant now);
+    void look_at_fetched(Track& track);
 
     TopicLink& link_;
     const std::function<void(const Gap&)> on_overrun_;
@@ -74,6 +84,8 @@ class TrackReplays {
     std::string channel_;     // as the archive is told
     std::int32_t stream_id_ = 0;
     bool has_served_ = false;
+    std::map<std::int64_t, std::shared_ptr<FetchedRun>> ahead_;  // by run
+    std::int64_t next_fetch_ = 0;
 };
 
 }  // namespace fulmar::archive_client

@@ -159,16 +159,10 @@ int ControlSession::serve(Instant now) {
     return work;
 }
 
-/// A client may poll only when it expects something. Pings leave half of its window to answers and signals,
-/// because a session ends when one of those finds no room.
 void ControlSession::ping() {
-    const std::int64_t window = publication_->available_window();
-    window_max_ = std::max(window_max_, window);
-    if (window > window_max_ / 2) {
-        sbe::Encoder<Ping> message(responder_.scratch());
-        message.set<"controlSessionId">(id());
-        (void)responder_.try_post(*message.finish());
-    }
+    sbe::Encoder<Ping> message(responder_.scratch());
+    message.set<"controlSessionId">(id());
+    (void)responder_.try_post_spare(*message.finish());
 }
 
 void ControlSession::end(std::string_view reason, bool is_abnormal) {

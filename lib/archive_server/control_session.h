@@ -105,7 +105,6 @@ class ControlSession {
     Instant active_deadline_;
     Instant next_repeat_;
     Instant next_ping_;
-    std::int64_t window_max_ = 0;  // of the response stream
 };
 
 }  // namespace fulmar::archive

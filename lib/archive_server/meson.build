@@ -6,7 +6,7 @@ archive_server_sources = files(
     'recorder.cc', 'recordings.cc', 'recordings_active.cc',
     'replayer.cc', 'replays.cc', 'replication.cc', 'replication_begin.cc', 'replications.cc', 'requests.cc', 'requests_replication.cc', 'responder.cc',
     'rights.cc', 'segment_ops.cc', 'segment_ops_poll.cc', 'server.cc', 'server_counters.cc', 'waiting_requests.cc',
-    'lasting_recording.cc', 'requests_topics.cc', 'time_lookups.cc', 'topic.cc', 'topic_notes.cc',
+    'fetches.cc', 'lasting_recording.cc', 'requests_topics.cc', 'time_lookups.cc', 'topic.cc', 'topic_notes.cc',
     'topic_answering.cc', 'topic_resends.cc', 'topic_retention.cc', 'topics.cc')
 archive_server_lib = static_library('fulmar_archive_server', archive_server_sources,
     include_directories: lib_inc,

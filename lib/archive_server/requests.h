@@ -96,6 +96,7 @@ class Requests {
     void handle(ControlSession&, Asker, const sbe::Decoder<TopicRequest>&);
     void handle(ControlSession&, Asker, const sbe::Decoder<TimeRequest>&);
     void handle(ControlSession&, Asker, const sbe::Decoder<KeepRecordingRequest>&);
+    void handle(ControlSession&, Asker, const sbe::Decoder<FetchRequest>&);
     /// Kinds that travel the other way.
     template <class M>
     void handle(ControlSession&, const sbe::Decoder<M>&) {}

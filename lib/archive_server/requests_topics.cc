@@ -156,12 +156,17 @@ void Requests::handle(
         }));
 }
 
+void Requests::handle(ControlSession& /*session*/, Asker asker, const sbe::Decoder<FetchRequest>& request) {
+    topics_.fetches().start(asker, request.get<"recordingId">());
+}
+
 void Requests::on_own_message(const Image& image, std::span<const std::byte> message) {
-    using Own = sbe::Messages<TopicRequest, TimeRequest, KeepRecordingRequest>;
+    using Own = sbe::Messages<TopicRequest, TimeRequest, KeepRecordingRequest, FetchRequest>;
     report_fault(image, sbe::dispatch<Own>(message, [&]<class M>(const sbe::Decoder<M>& request) {
         // Roles and authorisers know Aeron's requests, so each of these counts as one of those.
-        const std::uint16_t counted_as =
-            std::is_same_v<M, KeepRecordingRequest> ? StartRecordingRequest::kId : ListRecordingRequest::kId;
+        const std::uint16_t counted_as = std::is_same_v<M, KeepRecordingRequest> ? StartRecordingRequest::kId
+                                         : std::is_same_v<M, FetchRequest>       ? ReplayRequest::kId
+                                                                                 : ListRecordingRequest::kId;
         const Asker asker{
             request.template get<"controlSessionId">(), request.template get<"correlationId">()};
         ControlSession* session = session_of(image, asker.control_session_id, counted_as);

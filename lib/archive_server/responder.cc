@@ -1,5 +1,7 @@
 #include "archive_server/responder.h"
 
+#include <algorithm>
+
 #include "archive/topic_messages.h"
 #include "client/offer_again.h"
 
@@ -33,6 +35,12 @@ void Responder::post(std::span<const std::byte> message, Instant now) {
 
 bool Responder::try_post(std::span<const std::byte> message) {
     return waiting_.empty() && offer(message);
+}
+
+bool Responder::try_post_spare(std::span<const std::byte> message) {
+    const std::int64_t window = publication_->available_window();
+    window_max_ = std::max(window_max_, window);
+    return window > window_max_ / 2 && try_post(message);
 }
 
 bool Responder::offer(std::span<const std::byte> message) {

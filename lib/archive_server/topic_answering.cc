@@ -175,7 +175,12 @@ class TopicAnswering final : public Listing {
         auto next = topic_.runs().lower_bound(state_.next_run);
         state_.next_run =
             next != topic_.runs().end() ? std::min(next->first, topic_.run_count()) : topic_.run_count();
-        for (std::size_t i = 0; i < kNextRunsMax && next != topic_.runs().end(); ++i, ++next) {
+        // Short runs take the room of slices, since a reader fetches many at once.
+        const auto has_room = [this](const TopicRun& run) {
+            return slices_run_ < 0 && run.is_short() && asked_.size() < kOpenRunsMax + kNextRunsMax;
+        };
+        for (std::size_t i = 0; next != topic_.runs().end() && (i < kNextRunsMax || has_room(next->second));
+             ++i, ++next) {
             asked_.push_back(next->first);
         }
         for (const std::int64_t number : asked_) {

@@ -73,6 +73,7 @@ Topics::Topics(ServerContext& context, Recordings& recordings, Replays& replays,
     std::uint64_t seed)
     : file_(context),
       times_(context, recordings),
+      fetches_(context),
       parts_{context, recordings, replays, segments, times_, file_, agenda_},
       detached_(context, recordings, file_),
       table_(context.options.topics),
@@ -118,7 +119,7 @@ void Topics::apply_table() {
 
 Result<int> Topics::poll() {
     FULMAR_TRY(work, file_.poll());
-    work += times_.poll();
+    work += times_.poll() + fetches_.poll();
     if (!file_.is_read()) {
         return work;
     }
@@ -138,7 +139,7 @@ Result<int> Topics::poll() {
 }
 
 bool Topics::is_idle() const {
-    return file_.is_idle() && times_.is_idle() &&
+    return file_.is_idle() && times_.is_idle() && fetches_.is_idle() &&
            std::ranges::all_of(topics_, [](const auto& entry) { return entry.second.is_idle(); });
 }
 

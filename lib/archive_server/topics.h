@@ -9,6 +9,7 @@
 #include <utility>
 #include <vector>
 
+#include "archive_server/fetches.h"
 #include "archive_server/topic.h"
 #include "base/prng.h"
 
@@ -38,6 +39,7 @@ class Topics {
     /// Topics are never removed.
     [[nodiscard]] std::map<std::string, Topic, std::less<>>& all() { return topics_; }
     [[nodiscard]] DetachedRecordings& detached() { return detached_; }
+    [[nodiscard]] Fetches& fetches() { return fetches_; }
     [[nodiscard]] TimeLookups& times() { return times_; }
     [[nodiscard]] const NotesFile& file() const { return file_; }
     [[nodiscard]] std::size_t reader_count() const;
@@ -51,6 +53,7 @@ class Topics {
 
     NotesFile file_;
     TimeLookups times_;
+    Fetches fetches_;
     TopicAgenda agenda_;
     std::vector<Topic*> due_;
     const TopicParts parts_;

@@ -21,7 +21,7 @@ NO_REQUESTS = '''
     SnapshotMarker ClientSession Timer ConsensusModule JoinLog BackupList EndConfirmed VisitAnswer Described LogChunk
     FileChunk Reply ReadReply MemberSeat SeatKnown MembersNow RecordingSignalEvent RecordingStarted RecordingProgress
     RecordingStopped RecordingSubscriptionDescriptor CatalogHeader RecordingDescriptorHeader RecordingDescriptor
-    ControlResponse Ping TopicAnswer
+    ControlResponse Ping TopicAnswer FetchedPart
     BackupQuery'''  # Everybody gets the same refusal for it.
 
 ROWS = {
@@ -55,7 +55,7 @@ ROWS = {
         ArchiveIdRequest ListRecordingsRequest ListRecordingsForUriRequest ListRecordingRequest
         ListRecordingSubscriptionsRequest FindLastMatchingRecordingRequest StartPositionRequest RecordingPositionRequest
         StopPositionRequest MaxRecordedPositionRequest BoundedReplayRequest ReplayTokenRequest StopReplayRequest
-        StopAllReplaysRequest TimeRequest''',
+        StopAllReplaysRequest TimeRequest FetchRequest''',
     'record': '''
         StartRecordingRequest StartRecordingRequest2 ExtendRecordingRequest ExtendRecordingRequest2 StopRecordingRequest
         StopRecordingSubscriptionRequest StopRecordingByIdentityRequest KeepRecordingRequest''',
