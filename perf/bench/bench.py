@@ -3,6 +3,8 @@
 device or with a stock Aeron driver under the same client. Clusters also alternate with Aeron Cluster, given --java, and with
 NATS JetStream, if nats-server and libnats-dev are installed. Leaves results.json and a page, index.html.
 
+`--only wide` times each feature through each interface beside a floor, and prints the worst cell first.
+
 With --hosts it measures between two machines, which need the same build and ssh without a password. Rows that need
 one machine run on the first. For example:
 
@@ -14,6 +16,7 @@ import dataclasses
 import json
 import os
 import pathlib
+import random
 import re
 import shlex
 import statistics
@@ -27,11 +30,12 @@ import peers  # noqa: E402
 import raw_channels  # noqa: E402
 import rows as catalogue  # noqa: E402
 import sealed  # noqa: E402
+import wide  # noqa: E402
 import wires  # noqa: E402
 from hosts import Failed, Host, through_ssh  # noqa: E402
 from page import LOADS, PERCENTILES, duration, page, rate, remarks  # noqa: E402
 from programs import Figures, Programs  # noqa: E402
-from published import markdown, publish  # noqa: E402
+from published import markdown, publish, publish_text  # noqa: E402
 from rows import Ratio, Row  # noqa: E402
 
 TOP = pathlib.Path(__file__).resolve().parents[2]
@@ -40,6 +44,7 @@ RUNS = 5
 # A ratio may differ by this factor from that of its sides' medians. Otherwise a row gets more runs, and then shows a range.
 AGREEMENT = 1.15
 MORE_RUNS = 2
+MATRIX_RUNS = 3
 
 
 def median_of(runs: list[Figures]) -> Figures:
@@ -126,6 +131,7 @@ def parse() -> argparse.Namespace:
     arguments.add_argument('--seconds', type=float, help='of one run; default: 3, or 1 with --quick')
     arguments.add_argument('--only', action='append', default=[], type=pattern, metavar='REGEX',
                            help='rows whose "subject: name" contains this; give it several times for more rows')
+    arguments.add_argument('--seed', type=int, default=random.randrange(10**6), help="of the matrix's lengths; default: a new one")
     arguments.add_argument('--list', action='store_true', help='name the rows, and measure nothing')
     arguments.add_argument('--out', type=pathlib.Path, default=pathlib.Path('bench'), metavar='DIR', help='default: bench')
     arguments.add_argument('--publish', action='store_true', help='also rewrite the measured rows in perf/README.md')
@@ -223,6 +229,24 @@ def measure_all(rows: list[Row], host: Host, env: dict[str, str], options: argpa
     return result
 
 
+def measure_matrix(matrix: wide.Matrix, features: list[str], result: dict[str, Any], options: argparse.Namespace) -> None:
+    cells: list[wide.Cell] = []
+    for feature in features:
+        if not options.json:
+            print(f'{wide.SUBJECT}: {feature}, with --seed {options.seed}', flush=True)
+        try:
+            cells += matrix.features()[feature](feature)
+        except Failed as why:
+            result['failed'][f'{wide.SUBJECT}: {feature}'] = str(why)
+            result['pass'] = False
+            print(f'scripts/bench: {why}', file=sys.stderr)
+    result.update(seed=options.seed, cells=[dataclasses.asdict(cell) for cell in cells])
+    if not options.json:
+        print(wide.report(cells))
+    if options.publish and {cell.feature for cell in cells} == set(matrix.features()):
+        publish_text(wide.SUBJECT, wide.table(cells), options.runs or MATRIX_RUNS, result, TOP / 'perf/README.md')
+
+
 def main() -> int:
     options = parse()
     try:
@@ -235,15 +259,21 @@ def main() -> int:
     rows += peers.topic_rows(programs) + peers.rows(programs, options.java)
     subjects = list(dict.fromkeys(row.subject for row in rows))
     rows = sorted((row for row in rows if row.is_quick or not options.quick), key=lambda row: subjects.index(row.subject))
+    matrix = wide.Matrix(programs.here, options.seed, options.seconds / 10, options.runs or MATRIX_RUNS)
+    has_matrix = not options.hosts and (options.only or not options.quick)
+    features = {f'{wide.SUBJECT}: {name}': name for name in matrix.features() if has_matrix}
+    titles = [*map(title, rows), *features]
     for only in options.only:
-        if not any(only.search(title(row)) for row in rows):
+        if not any(map(only.search, titles)):
             print(f'scripts/bench: no row has {only.pattern!r} in its subject or name; --list names them', file=sys.stderr)
             return 2
-    rows = [row for row in rows if not options.only or any(only.search(title(row)) for only in options.only)]
+    titles = [each for each in titles if not options.only or any(only.search(each) for only in options.only)]
     if options.list:
-        print(json.dumps([title(row) for row in rows]) if options.json else '\n'.join(map(title, rows)))
+        print(json.dumps(titles) if options.json else '\n'.join(titles))
         return 0
-    result = measure_all(rows, programs.here, env, options)
+    result = measure_all([row for row in rows if title(row) in titles], programs.here, env, options)
+    if chosen := [features[each] for each in titles if each in features]:
+        measure_matrix(matrix, chosen, result, options)
     (options.out / 'results.json').write_text(json.dumps(result, indent=1) + '\n', encoding='utf-8')
     (options.out / 'index.html').write_text(page(result), encoding='utf-8')
     if options.publish and not result['pass']:

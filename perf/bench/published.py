@@ -115,17 +115,26 @@ def _put_summary(block: str, row: dict[str, Any], runs: str) -> str:
     return _format({name: table[name] for name in [*SUMMARY, *table] if name in table})
 
 
-def publish(row: dict[str, Any], result: dict[str, Any], readme: pathlib.Path) -> None:
-    """`result` is that of the run to which the row belongs."""
+def _publish(readme: pathlib.Path, runs: int, result: dict[str, Any], changes: dict[str, Callable[[str, str], str]]) -> None:
+    """Each change gets its subject's block, and the words for the runs and their machine."""
     text = readme.read_text(encoding='utf-8')
     letters = {facts: letter for letter, facts in re.findall(r'^- \*\*([A-Z])\*\*: (.*)$', text, re.MULTILINE)}
     letter = letters.setdefault(machine(result), min(set(string.ascii_uppercase) - set(letters.values())))
-    runs = f'{row["runs"]} on {letter}'
-    text = _rewrite(text, row['subject'], lambda block: _put_row(block, row, runs))
-    text = _rewrite(text, 'summary', lambda block: _put_summary(block, row, runs))
+    for subject, change in changes.items():
+        text = _rewrite(text, subject, lambda block: change(block, f'{runs} on {letter}'))
     # Text that was written by hand keeps a machine in the list, too.
     used = sorted(f'- **{each}**: {facts}\n' for facts, each in letters.items() if re.search(rf'\bon {each}\b', text))
     readme.write_text(_rewrite(text, 'machines', lambda _: ''.join(used)), encoding='utf-8')
+
+
+def publish_text(subject: str, text: str, runs: int, result: dict[str, Any], readme: pathlib.Path) -> None:
+    _publish(readme, runs, result, {subject: lambda _, words: f'{text}\nRuns: {words}, with `--seed {result["seed"]}`.\n'})
+
+
+def publish(row: dict[str, Any], result: dict[str, Any], readme: pathlib.Path) -> None:
+    """`result` is that of the run to which the row belongs."""
+    _publish(readme, row['runs'], result, {row['subject']: lambda block, runs: _put_row(block, row, runs),
+                                           'summary': lambda block, runs: _put_summary(block, row, runs)})
     if row['picture']:
         (readme.parent / 'curves').mkdir(exist_ok=True)
         (readme.parent / 'curves' / f'{row["picture"]}.svg').write_text(picture(row), encoding='utf-8')
