@@ -231,8 +231,9 @@ void SegmentCheck::begin_block() {
 void SegmentCheck::read_block() {
     const std::int64_t rest = entry_.covered() - block_read_;
     const bool is_alone = block_read_ > 0 || read_errors_ > 0;
+    const std::int64_t end = subject_.until == kNullValue ? segment_end() : subject_.until;
     ask_to_read(data_, entry_.position + block_read_ - subject_.base,
-        is_alone ? rest : std::max(rest, static_cast<std::int64_t>(kWindow)));
+        is_alone ? rest : std::max(rest, end - entry_.position));
 }
 
 void SegmentCheck::on_block(std::span<const std::byte> bytes) {
