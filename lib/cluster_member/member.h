@@ -88,7 +88,9 @@ class Member final : private ConsensusHandler, private StateOutput, private Oper
     }
     [[nodiscard]] Instant next_due() const;
     /// The messages that have ended the sleep go before the chores.
-    void on_woken(Instant now) { chores_.postpone(now); }
+    void on_woken(Instant now) { chores_.on_woken(now); }
+    /// Whether it may sleep without look_at_everything(), if next_due() has not come.
+    [[nodiscard]] bool may_skip_chores() const { return chores_.may_rest() && !is_slicing_ && is_steady(); }
     /// Ends in order: the leadership goes to another member, if one can have it, and the log to the disk. Go
     /// on polling until is_closed.
     void close() { transfer_.begin_leaving(now_); }

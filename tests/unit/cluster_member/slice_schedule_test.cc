@@ -63,4 +63,24 @@ TEST_CASE("chore schedule: chores yield four duty cycles at most, and no more wh
     CHECK(!chores.may_yield());
 }
 
+TEST_CASE("chore schedule: a sleeper skips them for 2 ms, but only after a wake-up by a message") {
+    const Instant done = Instant{} + seconds(1);
+    const Instant woken = done + milliseconds(1);
+    ChoreSchedule chores;
+    chores.on_done(done, 0);
+    chores.on_woken(woken);
+    CHECK(!chores.may_rest());
+    chores.on_messages(1);
+    CHECK(chores.may_rest());
+    CHECK(!chores.is_due(woken + microseconds(500)));
+    CHECK(chores.next_look() == done + milliseconds(2));
+    chores.on_woken(done + milliseconds(2));
+    chores.on_messages(1);
+    CHECK(!chores.may_rest());
+    chores.on_done(done + milliseconds(3), 1);
+    chores.on_woken(done + milliseconds(4));
+    chores.on_messages(1);
+    CHECK(!chores.may_rest());
+}
+
 }  // namespace fulmar::cluster::test
