@@ -15,6 +15,7 @@ fuzz_targets = {
     'error_log': [layout_dep],
     'fault_spec': [net_dep],
     'feed': [declare_dependency(include_directories: lib_inc)],
+    'fetched_run': [archive_client_dep],
     'frame': [wire_dep],
     'ip_stack': [net_dep],
     'link_messages': [secure_dep],

@@ -79,8 +79,11 @@ int burst(Transport& transport) {
         echoes += text_of(message) == texts[echoes] ? 1U : 0U;
     };
     (void)transport.subscribe(kBack, 1, check).value();
-    const OfferManyResult sent =
-        transport.send_many(*transport.publish(kThere, 1).value(), messages, seconds(60));
+    ExclusivePublication& there = *transport.publish(kThere, 1).value();
+    if (transport.send_many(there, {}).count != 0) {
+        return 1;
+    }
+    const OfferManyResult sent = transport.send_many(there, messages, seconds(60));
     while (echoes < sent.count && transport.poll(seconds(60)) > 0) {
     }
     std::printf("%zu sent, %zu came back\n", sent.count, echoes);

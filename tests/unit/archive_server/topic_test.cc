@@ -77,8 +77,10 @@ class TopicRig : public Rig {
         };
         const auto reader =
             archive_client::TopicReading::open(*client, "t", start, on_message, topic, connector()).value();
-        CHECK(
-            run_until([&] { return reader->poll(16) == 0 && (reader->is_caught_up() || reader->error()); }));
+        CHECK(run_until([&] {
+            replays_seen += counter(archive::counter_type::kReplaySessions).value().value;
+            return reader->poll(16) == 0 && (reader->is_caught_up() || reader->error());
+        }));
         if (reader->error()) {
             told.push_back(reader->error()->message);
         }
@@ -90,7 +92,8 @@ class TopicRig : public Rig {
         return counter(type_id).value().value;
     }
 
-    std::string cursor;  ///< where the last reader has ended
+    std::string cursor;             ///< where the last reader has ended
+    std::int64_t replays_seen = 0;  ///< at each poll of a reader
 
   private:
     [[nodiscard]] archive_client::TopicLink::Connect connector() const {
@@ -143,6 +146,32 @@ TEST_CASE("topic: a long list of runs gets changes appended, and is whole again 
     CHECK(rig.read() == sent);
     rig.stop();
     CHECK(is_whole(list()));
+}
+
+TEST_CASE("topic: short runs come without replays, and a damaged one is still a gap") {
+    TopicRig rig;
+    Lines sent;
+    for (std::size_t run = 0; run < 90; ++run) {
+        const auto writer = rig.open_writer();
+        rig.send(*writer, sent.emplace_back("run " + std::to_string(run)));
+        rig.send(*writer, sent.emplace_back(run * 90, 'x'));
+        rig.flush(*writer);
+    }
+    rig.run(seconds(3));
+    CHECK(rig.read() == sent);
+    CHECK(rig.replays_seen == 0);
+
+    rig.stop();
+    TopicRig::Files files = rig.back_up();
+    files.at("40-0.rec").at(33) ^= std::byte{1};
+    rig.restore(files);
+    rig.start();
+    const Lines told = rig.read();
+    CHECK(rig.replays_seen > 0);
+    REQUIRE(told.size() >= sent.size() - 1);
+    CHECK(told[80] == to_string(GapCause::kDamaged));
+    CHECK(std::equal(sent.begin(), sent.begin() + 80, told.begin()));
+    CHECK(std::equal(sent.rbegin(), sent.rend() - 82, told.rbegin()));
 }
 
 TEST_CASE("topic: writers that take turns with a flush are read in that order, whatever the clock does") {
