@@ -37,7 +37,7 @@ class Load:
     """The rate 0 is the highest."""
     is_synced: bool = False
     size: str = '288'
-    rates: tuple[int, ...] = (10_000, 50_000, 0)
+    rates: tuple[int, ...] = (0,)
 
 
 class Series:
@@ -207,5 +207,5 @@ def topic_rows(programs: Programs) -> list[Row]:
 
 def rows(programs: Programs, jars: str | None) -> list[Row]:
     """`jars` is the class path of stock Aeron and HdrHistogram. NATS is measured if it is installed."""
-    found = [row for load in (Load(), Load(size=MIXED, rates=(0,)), Load(is_synced=True)) for row in _rows(programs, jars, load)]
-    return found + (_service_rows(programs, jars, Load(is_synced=True, size=MIXED, rates=(1_000, 0))) if jars else [])
+    found = [row for load in (Load(), Load(size=MIXED), Load(is_synced=True)) for row in _rows(programs, jars, load)]
+    return found + (_service_rows(programs, jars, Load(is_synced=True, size=MIXED)) if jars else [])

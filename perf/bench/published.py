@@ -21,9 +21,8 @@ ROUND_TRIP = '{p50}, and {p999} at p99.9'
 ONE_ANSWER = 'sequencer: one message and its answer at a time'
 # The lines of the summary, each with the row and the side that it shows. A rate here is one that was counted against the clock.
 SUMMARY = {
-    'a round trip of 32 B between two processes over memif': ('round trips: 32 B over memif', 'Fulmar', ROUND_TRIP),
-    'the same without the shortcuts that no card gets':
-        ('round trips: 32 B over memif', 'Fulmar, as on a card', ROUND_TRIP),
+    'a round trip of 32 B between two processes over memif, without the shortcuts that no NIC gets':
+        ('round trips: 32 B over memif', 'Fulmar, as on a NIC', ROUND_TRIP),
     'the same over kernel sockets': ('round trips: 32 B over kernel sockets on loopback', 'Fulmar', ROUND_TRIP),
     'a stream of 32 B over memif': ('streams: 32 B over memif', 'Fulmar', '{rate}'),
     'a request and its answer through a sequencer on one thread, without syncs': (ONE_ANSWER, 'memory, memif', ROUND_TRIP),
@@ -40,8 +39,6 @@ SUMMARY = {
     'an order to the exchange as six processes, synced': ('separate processes: 200 orders/s, quorum', 'Fulmar', ROUND_TRIP),
     'the exchange at full load with a million open orders, snapshots and a backup':
         ('full books: five million orders', 'Fulmar', '{rate}, {p999} at p99.9, and a longest pause of {pause}'),
-    'the same at half that rate':
-        ('full books: the same at half that rate', 'Fulmar', '{p50}, {p999} at p99.9, and a longest pause of {pause}'),
 }
 
 Line = dict[str, str]  # its cells, by column

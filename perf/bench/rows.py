@@ -5,7 +5,6 @@ import contextlib
 import dataclasses
 import functools
 import json
-import statistics
 from collections.abc import Callable, Mapping, Sequence
 
 from hosts import Failed
@@ -103,7 +102,7 @@ def _echo(programs: Programs, wire: Wire, size: int, rate: int | None = None, pi
           as_card: Wire | None = None) -> Row:
     arguments = ['--size', str(size), *([] if rate is None else ['--rate', str(rate)])]
     sides = {FULMAR: inline(programs, wire, 'echo', ECHO, arguments),
-             **({f'{FULMAR}, as on a card': inline(programs, as_card, 'echo', ECHO, arguments)} if as_card else {}),
+             **({f'{FULMAR}, as on a NIC': inline(programs, as_card, 'echo', ECHO, arguments)} if as_card else {}),
              DEVICE: inline(programs, wire, 'raw', ECHO, arguments)}
     return Row('round trips', f'{size} B over {wire.name}' + ('' if rate is None else f', {rate:,}/s'),
                perf('echo', *arguments), True, sides, picture=picture)
@@ -275,9 +274,9 @@ def separate_process_rows(programs: Programs) -> list[Row]:
                     {**paced, 'rtt_ns': found['rows'][0]['chain_ns']})
         return Row('separate processes', f'{rate:,} orders/s, {durability}',
                    ' '.join(['scripts/lab separate-processes', *arguments]), True,
-                   dict(zip((FULMAR, 'a bare chain of relays'), of_one_run(run))), is_quick=rate == 200,
+                   dict(zip((FULMAR, 'a bare chain of relays'), of_one_run(run))),
                    picture='separate-processes' if (durability, rate) == ('memory', 200) else None)
-    return [row(durability, rate) for durability, rate in (('memory', 200), ('quorum', 200), ('quorum', 4000))]
+    return [row(durability, rate) for durability, rate in (('memory', 200), ('quorum', 200))]
 
 
 def five_process_row(programs: Programs) -> Row:
@@ -316,19 +315,8 @@ def language_rows(programs: Programs) -> list[Row]:
 
 
 def full_book_rows(programs: Programs) -> list[Row]:
-    """At the highest rate a round trip is mostly a queue, so a second row has half that rate."""
-    rates: list[float] = []
-
     def highest() -> Figures:
         found = _lab(programs, 'full_books.py', '--orders', '5000000', more_seconds=1800)
-        rates.append(found['rate'])
         return {**found, 'rate_msgs_per_s': found['rate'], 'rate_target': 'max'}
-
-    def paced() -> Figures:
-        rate = round((statistics.median(rates) if rates else highest()['rate']) / 2)
-        found = _lab(programs, 'full_books.py', '--orders', '5000000', '--rate', str(rate), more_seconds=1800)
-        return {**found, 'rate_msgs_per_s': found['rate'], 'rate_target': rate}
     return [Row('full books', 'five million orders', 'scripts/lab full-books --orders 5000000', True,
-                {FULMAR: highest}, is_quick=False, runs=1),
-            Row('full books', 'the same at half that rate', 'scripts/lab full-books --orders 5000000 --rate HALF', True,
-                {FULMAR: paced}, is_quick=False, runs=1)]
+                {FULMAR: highest}, is_quick=False, runs=1)]

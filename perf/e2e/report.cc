@@ -62,8 +62,11 @@ Json percentiles(const base::Histogram& histogram) {
 Json environment() {
     utsname name{};
     uname(&name);
-    return {{"cpu", first_match("/proc/cpuinfo", "model name")}, {"kernel", name.release},
-        {"dpdk", kDpdkVersion}, {"commit", kCommit},
+    // A hypervisor may leave the model out of the name.
+    const auto cpu = [](const char* key) { return first_match("/proc/cpuinfo", key); };
+    return {{"cpu", cpu("model name") + " (family " + cpu("cpu family") + ", model " + cpu("model\t") + ", " +
+                        cpu("cpu MHz") + " MHz)"},
+        {"compiler", __VERSION__}, {"kernel", name.release}, {"dpdk", kDpdkVersion}, {"commit", kCommit},
         {"hugepages", first_match("/proc/meminfo", "HugePages_Total")}};
 }
 

@@ -15,11 +15,7 @@ def run(*words: str) -> subprocess.CompletedProcess[str]:
 
 
 def measure(*words: str) -> Any:
-    """Other processes may take the cores for so long that the members hold an election, or that one falls behind."""
-    for _ in range(5):
-        done = run(*words)
-        if 'two cores that are idle' not in done.stderr:
-            break
+    done = run(*words)
     assert done.returncode == 0, f'{words} ended with {done.returncode}: {done.stderr}'
     found = json.loads(done.stdout)
     assert found['pass'] and found['messages'] > 0 and found['subject_ns_per_message'] > 0, found
