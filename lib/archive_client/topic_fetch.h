@@ -26,7 +26,7 @@ class FetchedRun {
     [[nodiscard]] bool look(ArchiveClient& archive);
     void cancel(ArchiveClient& archive) { archive.cancel(std::exchange(request_, -1)); }
 
-    [[nodiscard]] bool has_come() const { return has_come_; }
+    [[nodiscard]] std::int64_t length() const { return end_ - start_; }
     [[nodiscard]] std::int64_t position() const { return position_; }
     [[nodiscard]] int position_bits_to_shift() const { return std::countr_zero(term_length_); }
     [[nodiscard]] const std::vector<archive::Slice>& slices() const { return slices_; }

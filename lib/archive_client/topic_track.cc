@@ -10,6 +10,8 @@ namespace {
 
 /// The archive holds two pieces of this length for each replay.
 constexpr std::int32_t kTopicReadLength = 128 * 1024;
+/// A reader with a slow handler takes so many before a fetch times out.
+constexpr std::int64_t kBytesAhead = 2 * archive::kShortRunMax;
 /// Retention, or a live stream that was ahead, makes a request fail now and then.
 constexpr int kQuietFailures = 4;
 
@@ -88,13 +90,18 @@ void TrackReplays::fetch_ahead(std::int64_t next_run) {
     if (ahead_.size() > archive::kFetchesAhead / 2 || !archive::knows_fetches(archive.protocol_version())) {
         return;
     }
+    std::int64_t bytes = 0;
+    for (const auto& [number, fetched] : ahead_) {
+        bytes += fetched->length();
+    }
     const auto& runs = link_.topic().runs;
     for (auto next = runs.lower_bound(std::max(next_run, next_fetch_));
-         next != runs.end() && ahead_.size() < archive::kFetchesAhead; ++next) {
+         next != runs.end() && ahead_.size() < archive::kFetchesAhead && bytes < kBytesAhead; ++next) {
         const auto& [number, run] = *next;
         next_fetch_ = number + 1;
         if (run.is_short() && run.entry == run.start && run.start < run.end) {
             if (auto fetched = FetchedRun::ask(archive, number, run)) {
+                bytes += fetched->length();
                 ahead_.emplace(number, std::move(fetched));
             }
         }

@@ -160,9 +160,11 @@ int ControlSession::serve(Instant now) {
 }
 
 void ControlSession::ping() {
-    sbe::Encoder<Ping> message(responder_.scratch());
-    message.set<"controlSessionId">(id());
-    (void)responder_.try_post_spare(*message.finish());
+    if (responder_.has_spare_room()) {
+        sbe::Encoder<Ping> message(responder_.scratch());
+        message.set<"controlSessionId">(id());
+        (void)responder_.try_post(*message.finish());
+    }
 }
 
 void ControlSession::end(std::string_view reason, bool is_abnormal) {

@@ -9,9 +9,9 @@
 namespace fulmar::archive {
 namespace {
 
-/// Together they fit a message of the shortest term.
-constexpr std::size_t kPartLength = 6 * 1024;
-constexpr std::size_t kFetchedSlicesMax = 100;
+/// A part and its padding leave room for an answer in half the window of the shortest term.
+constexpr std::size_t kPartLength = 4000;
+constexpr std::size_t kFetchedSlicesMax = 32;
 
 }  // namespace
 
@@ -44,7 +44,7 @@ void Fetches::open(Fetch& fetch) {
     fetch.is_read = false;
     fetch.start = recording.start_position;
     fetch.stop = recording.stop_position;
-    fetch.term_length = shape->term_length;
+    fetch.shape = *shape;
     fetch.reader = std::make_unique<ReplayReader>(ReplayReader::Subject{.recording_id = recording.id,
                                                       .shape = *shape,
                                                       .session_id = recording.session_id,
@@ -63,10 +63,14 @@ int Fetches::read(Fetch& fetch) {
         const int work = reader.poll(context_.now, {.until = fetch.stop, .recorded = fetch.stop});
         return reader.is_busy() ? work : 1;
     }
-    if (!std::exchange(fetch.is_read, true) && piece.is_ready() && piece.is_covered()) {
+    // The checksums do not show files that belong to another recording, but the frames' terms do.
+    const auto has_own_frames = [&] {
+        const auto frames = std::span<const std::byte>(piece.memory).first(piece.end).subspan(piece.begin);
+        return walk_segment(fetch.shape, fetch.start, fetch.start, frames).fault == FrameFault::kNone;
+    };
+    if (!std::exchange(fetch.is_read, true) && piece.is_ready() && has_own_frames()) {
         fetch.frames.assign(piece.memory.data() + piece.begin, piece.memory.data() + piece.end);
-        std::int64_t until =
-            piece.position - static_cast<std::int64_t>(piece.begin - ReplayReader::kHeadroom);
+        std::int64_t until = fetch.start;
         for (const ReplayReader::Piece::Block& block : piece.blocks()) {
             if (block.turn == 0 || fetch.slices.size() == kFetchedSlicesMax) {
                 break;
@@ -91,10 +95,12 @@ bool Fetches::send_part(Fetch& fetch, Responder& responder) {
     sbe::Encoder<FetchedPart> part(responder.scratch());
     part.set<"controlSessionId">(fetch.asker.control_session_id)
         .set<"correlationId">(fetch.asker.correlation_id);
-    part.set<"position">(fetch.start).set<"termLength">(fetch.term_length).set<"isLast">(is_last ? 1 : 0);
+    part.set<"position">(fetch.start)
+        .set<"termLength">(fetch.shape.term_length)
+        .set<"isLast">(is_last ? 1 : 0);
     part.data<"frames">(std::span<const std::byte>(fetch.frames).subspan(fetch.sent, length));
     part.data<"slices">(std::as_bytes(std::span(fetch.slices).first(is_last ? fetch.slices.size() : 0)));
-    if (!responder.try_post_spare(*part.finish())) {
+    if (!responder.try_post(*part.finish())) {
         return false;
     }
     fetch.sent += length;
@@ -104,22 +110,20 @@ bool Fetches::send_part(Fetch& fetch, Responder& responder) {
 
 int Fetches::poll() {
     int work = 0;
-    Responder* full = nullptr;
     for (Fetch& fetch : fetches_) {
         ControlSession* session = context_.sessions.find(fetch.asker.control_session_id);
         if (session == nullptr || session->is_done()) {
             fetch.is_read = fetch.is_sent = true;
         }
-        if (!fetch.is_read && fetch.reader == nullptr && reading_ < kReadingMax) {
+        const auto has_room = [&] { return session->responder().has_spare_room(); };
+        if (!fetch.is_read && fetch.reader == nullptr && reading_ < kReadingMax && has_room()) {
             open(fetch);
         }
         if (fetch.reader != nullptr) {
             work += read(fetch);
         }
-        while (fetch.is_read && !fetch.is_sent && &session->responder() != full) {
-            const bool has_gone = send_part(fetch, session->responder());
-            full = has_gone ? full : &session->responder();
-            work += has_gone ? 1 : 0;
+        while (fetch.is_read && !fetch.is_sent && has_room() && send_part(fetch, session->responder())) {
+            ++work;
         }
     }
     fetches_.remove_if([](const Fetch& fetch) { return fetch.is_sent && fetch.reader == nullptr; });

@@ -36,7 +36,7 @@ class Fetches {
         bool is_sent = false;
         std::int64_t start = 0;
         std::int64_t stop = 0;
-        std::int32_t term_length = 0;
+        SegmentShape shape{};
         std::vector<std::byte> frames{};
         std::size_t sent = 0;  // of those
         std::vector<Slice> slices{};

@@ -37,10 +37,10 @@ bool Responder::try_post(std::span<const std::byte> message) {
     return waiting_.empty() && offer(message);
 }
 
-bool Responder::try_post_spare(std::span<const std::byte> message) {
+bool Responder::has_spare_room() {
     const std::int64_t window = publication_->available_window();
     window_max_ = std::max(window_max_, window);
-    return window > window_max_ / 2 && try_post(message);
+    return window > window_max_ / 2;
 }
 
 bool Responder::offer(std::span<const std::byte> message) {

@@ -47,9 +47,9 @@ class Responder {
     void post(std::span<const std::byte> message, Instant now);
     /// The same, only if it can go out at once: for what is worth nothing later, and for listings that wait.
     [[nodiscard]] bool try_post(std::span<const std::byte> message);
-    /// The same, but it leaves half of the window to answers and signals. A client may poll only when it
-    /// expects something, and its session ends when one of those finds no room.
-    [[nodiscard]] bool try_post_spare(std::span<const std::byte> message);
+    /// Returns whether over half of the window is free. What can wait leaves the rest to answers and signals,
+    /// since a client may poll seldom, and its session ends when one of those finds no room.
+    [[nodiscard]] bool has_spare_room();
 
     /// The longest message that the client's response stream takes.
     [[nodiscard]] std::size_t message_length_max() const {

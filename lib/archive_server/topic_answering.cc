@@ -177,7 +177,8 @@ class TopicAnswering final : public Listing {
             next != topic_.runs().end() ? std::min(next->first, topic_.run_count()) : topic_.run_count();
         // Short runs take the room of slices, since a reader fetches many at once.
         const auto has_room = [this](const TopicRun& run) {
-            return slices_run_ < 0 && run.is_short() && asked_.size() < kOpenRunsMax + kNextRunsMax;
+            return slices_run_ < 0 && run.is_short() &&
+                   state_.runs.size() + asked_.size() < kOpenRunsMax + kNextRunsMax;
         };
         for (std::size_t i = 0; next != topic_.runs().end() && (i < kNextRunsMax || has_room(next->second));
              ++i, ++next) {

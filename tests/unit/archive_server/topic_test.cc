@@ -78,7 +78,7 @@ class TopicRig : public Rig {
         const auto reader =
             archive_client::TopicReading::open(*client, "t", start, on_message, topic, connector()).value();
         CHECK(run_until([&] {
-            replays_seen += counter(archive::counter_type::kReplaySessions).value().value;
+            replays_seen += counter(counter_type::kReplaySessions).value().value;
             return reader->poll(16) == 0 && (reader->is_caught_up() || reader->error());
         }));
         if (reader->error()) {
@@ -172,6 +172,39 @@ TEST_CASE("topic: short runs come without replays, and a damaged one is still a 
     CHECK(told[80] == to_string(GapCause::kDamaged));
     CHECK(std::equal(sent.begin(), sent.begin() + 80, told.begin()));
     CHECK(std::equal(sent.rbegin(), sent.rend() - 82, told.rbegin()));
+}
+
+TEST_CASE("topic: a short run with the files of another one is a gap") {
+    TopicRig rig;
+    for (const char* text : {"a", "b", "c"}) {
+        rig.write(text);
+    }
+    rig.run(seconds(3));
+    rig.stop();
+    TopicRig::Files files = rig.back_up();
+    files.at("1-0.rec") = files.at("0-0.rec");
+    files.at("1-0.crc") = files.at("0-0.crc");
+    rig.restore(files);
+    rig.start();
+    CHECK(rig.read() == Lines{"a", std::string(to_string(GapCause::kDamaged)), "c"});
+}
+
+TEST_CASE("topic: a start at a time among many open runs and many short ones gets its answer") {
+    TopicRig rig;
+    std::vector<std::unique_ptr<TopicWriter>> writers;
+    for (int i = 0; i < 20; ++i) {
+        rig.send(*writers.emplace_back(rig.open_writer()), "early");
+        rig.flush(*writers.back());
+    }
+    rig.run(seconds(1));
+    const TopicStart start = TopicStart::at(rig.clock().epoch_ns());
+    rig.run(seconds(1));
+    Lines sent;
+    while (sent.size() < 80) {
+        rig.write(sent.emplace_back(std::to_string(sent.size())));
+        rig.run(milliseconds(100));
+    }
+    CHECK(rig.read(start) == sent);
 }
 
 TEST_CASE("topic: writers that take turns with a flush are read in that order, whatever the clock does") {
