@@ -41,7 +41,12 @@ final class TopicCases {
             }
             TopicWriter writer = transport.publishTopic("t");
             ByteBuffer letters = ByteBuffer.wrap(new byte[] {'a', 'b'});
-            writer.sendMany(List.of(letters.slice(0, 1), letters.position(1)), Duration.ofSeconds(10));
+            try {
+                writer.sendMany(List.of(letters.slice(0, 1), letters.position(1), ByteBuffer.allocate(1 << 20)), Duration.ofSeconds(10));
+                Cases.check(false, "a message that is too long is refused");
+            } catch (IllegalArgumentException tooLong) {
+                Cases.check(writer.written() == 2, "the messages before it are counted");
+            }
             Cases.check(writer.offerMany(List.of()) == 0 && letters.remaining() == 1, "a list's buffers stay as they are");
             long position = writer.send(new byte[] {'c'});
             Cases.check(writer.flush() == position, "the flush returns the last position");

@@ -35,9 +35,10 @@ class Streams(PythonTest):
         messages = [b'%d' % number * (number % 50 * 100) for number in range(1000)]
         with (fulmar.Subscription(self.channel, 7) as subscription, fulmar.Publication(self.channel, 7) as publication,
               ThreadPoolExecutor(1) as pool):
-            offered = pool.submit(publication.offer_many, iter(messages))
+            offered = pool.submit(publication.offer_many, messages)
             self.assertEqual([subscription.receive(30).data for _ in messages], messages)
             offered.result()
+            self.assertRaises(TypeError, publication.offer_many, iter(messages))
             for wrong, kind in (('text', TypeError), (bytes(1 << 20), ValueError)):
                 with self.assertRaises(kind) as raised:
                     publication.offer_many([b'a', bytearray(b'b'), wrong, b'c'])

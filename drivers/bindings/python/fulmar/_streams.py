@@ -4,7 +4,7 @@ import contextlib
 import datetime
 import itertools
 import select
-from collections.abc import AsyncIterator, Callable, Iterable, Iterator
+from collections.abc import AsyncIterator, Callable, Iterator, Sequence
 from typing import NamedTuple, Self
 
 from . import _native
@@ -101,23 +101,25 @@ class _Offering(_Stream):
                 raise TimeoutError(f'the message was not written within {timeout} s: {result}')
         return result
 
-    def offer_many(self, messages: Iterable[Bytes], timeout: float | None = TIMEOUT) -> None:
+    def offer_many(self, messages: Sequence[Bytes], timeout: float | None = TIMEOUT) -> None:
         """Writes each message as offer() does, but costs less. `timeout` bounds each pause.
 
         An exception has the attribute `written`, which is the number of messages that were written before it.
         """
-        written, deadline = 0, None
+        written, deadline = [0], None  # The extension counts, so that no KeyboardInterrupt comes in between.
         try:
+            if not isinstance(messages, Sequence):
+                raise TypeError(f'offer_many() takes a sequence, not {type(messages).__name__!r}: make a list of the messages')
             batch = tuple(messages)
-            while written < len(batch):
+            while written[0] < len(batch):
                 result = _native.publication_offer_many(self._handle(), batch, written)
                 if not isinstance(result, str):
-                    written, deadline = written + result, None
+                    deadline = None
                 elif not self._idle(deadline := deadline or Deadline(timeout)):
                     raise TimeoutError(f'the next message was not written within {timeout} s: {result}')
-        except Exception as error:
-            setattr(error, 'written', written)
-            error.add_note(f'{written} messages were written')
+        except BaseException as error:
+            setattr(error, 'written', written[0])
+            error.add_note(f'{written[0]} messages were written')
             raise
 
 

@@ -256,21 +256,22 @@ static PyObject* publication_offer(PyObject* Py_UNUSED(module), PyObject* const*
     return position_or_wait(status, position);
 }
 
-/* Takes (handle, tuple of messages, index of the first). Returns the number that were written, or a text as
- * an offer does. It raises only for the first message, so the caller always knows that number. */
+/* Takes (handle, tuple of messages, [number written]), and writes some of the others. It adds to that number,
+ * and returns it or a text as an offer does. It raises only for the next message. */
 static PyObject* publication_offer_many(PyObject* Py_UNUSED(module), PyObject* args) {
     enum { kAtOnce = 64 };
     PyObject* handle = NULL;
     PyObject* all = NULL;
-    Py_ssize_t first = 0;
-    if (!PyArg_ParseTuple(args, "OO!n", &handle, &PyTuple_Type, &all, &first)) {
+    PyObject* written = NULL;
+    if (!PyArg_ParseTuple(args, "OO!O!", &handle, &PyTuple_Type, &all, &PyList_Type, &written)) {
         return NULL;
     }
+    const Py_ssize_t first = PyLong_AsSsize_t(PyList_GetItem(written, 0));
     Py_buffer views[kAtOnce];
     fulmar_bytes messages[kAtOnce];
     size_t count = 0;
-    for (; count < kAtOnce && first < PyTuple_Size(all); ++count, ++first) {
-        PyObject* message = PyTuple_GetItem(all, first);
+    for (Py_ssize_t next = first; count < kAtOnce && next < PyTuple_Size(all); ++count, ++next) {
+        PyObject* message = PyTuple_GetItem(all, next);
         if (message == NULL || !to_bytes(message, &views[count])) {
             if (count == 0) {
                 return NULL;
@@ -286,7 +287,11 @@ static PyObject* publication_offer_many(PyObject* Py_UNUSED(module), PyObject* a
     while (count > 0) {
         release_bytes(&views[--count]);
     }
-    return position_or_wait(taken > 0 ? FULMAR_OK : status, taken);
+    PyObject* result = position_or_wait(taken > 0 ? FULMAR_OK : status, (size_t)first + taken);
+    if (taken > 0 && result != NULL) {
+        PyList_SetItem(written, 0, Py_NewRef(result));
+    }
+    return result;
 }
 
 static PyObject* topic_writer_flush(PyObject* Py_UNUSED(module), PyObject* handle) {

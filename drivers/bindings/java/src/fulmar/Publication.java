@@ -14,6 +14,7 @@ public sealed class Publication implements AutoCloseable permits TopicWriter {
     final Transport transport;
     final long handle;
     private final Memory memory = new Memory();
+    private int written;
 
     Publication(Transport transport, long handle) {
         this.transport = transport;
@@ -62,17 +63,20 @@ public sealed class Publication implements AutoCloseable permits TopicWriter {
     }
 
     /**
-     * Writes each buffer as {@link #send} does, but costs less. The timeout bounds each pause.
-     *
-     * @throws TimeoutException with a text that says how many were written
+     * Writes each buffer as {@link #send} does, but costs less. The timeout bounds each pause. After any exception,
+     * {@link #written} says how many were written.
      */
     public final void sendMany(List<ByteBuffer> messages, Duration timeout) throws InterruptedException, TimeoutException {
-        for (int written = 0; written < messages.size(); ) {
-            int count = fill(messages.subList(written, messages.size()));
-            long taken = offerFilled(count);
-            written += (int) (taken >= 0 ? taken : transport.await(() -> offerFilled(count), timeout,
-                written + " messages were written, and the next one was not"));
+        written = 0;
+        for (List<ByteBuffer> all = List.copyOf(messages); written < all.size(); ) {
+            int count = fill(all.subList(written, all.size()));
+            written += (int) transport.await(() -> offerFilled(count), timeout, "the next message was not written");
         }
+    }
+
+    /** Returns how many messages the last {@link #sendMany} has written. */
+    public final int written() {
+        return written;
     }
 
     private long offerFilled(int count) {
