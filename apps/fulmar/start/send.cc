@@ -55,6 +55,14 @@ class Sender {
         if (!request) {
             return stop(place_of(line) + request.error().message, kExitUsage);
         }
+        if (options_.window == 1) {
+            output_.flush();
+        }
+        if (std::ferror(stdout) != 0) {
+            return stop(
+                place_of(line) + "not sent, since earlier answers could not be written: repair the output",
+                kExitTimedOut);
+        }
         if (const Status open = requester_ ? Done{} : connect(); !open) {
             return stop(open.error().message, kExitFailed);
         }
@@ -100,6 +108,10 @@ class Sender {
     int finish() {
         await_answers(0);
         output_.flush();
+        if (status_ == kExitPass && std::ferror(stdout) != 0) {
+            complain("the requests were sent, but their answers could not be written: repair the output",
+                kExitTimedOut);
+        }
         if (status_ == kExitPass && client_) {
             requester_.reset();
             client_->drain();
@@ -297,7 +309,7 @@ Run add_send(CLI::App& app) {
     add_common(*verb, options->common);
     add_member_login(*verb, options->login, "a client");
     verb->footer(
-        "The exit status is 0 for an answer, 3 for a refusal, and 4 for a timeout. After a timeout the request\n"
+        "The exit status is 0 for an answer, 3 for a refusal, and 4 for a timeout or a failed output. After 4 the request\n"
         "may have taken effect. With 1 or 2 it was not sent. Lines are sent one after another, until one has no answer.\n"
         "With --window, later lines may have been sent by then. Their outcomes are printed too, in the input's order.\n"
         "Empty lines and the ends of lines are left out. If a word begins with -, put -- before the first word.\n"

@@ -28,6 +28,13 @@ class Send(DevTest):
         self.assertIn('cannot read the input after 0 lines', unread.stderr)
         self.assertEqual(self.send('alice', '-3'), 'alice has 0\n')
 
+    def test_it_sends_no_more_after_its_output_has_failed(self):
+        self.dev('--', BANK)
+        failed = run(['sh', '-c', 'yes alice 1 | head -n 200 | "$0" send >/dev/full', TOOL])
+        self.assertEqual(failed.returncode, 4)
+        self.assertIn('line 2: not sent', failed.stderr)
+        self.assertEqual(self.send('alice', '0'), 'alice has 1\n')
+
     def test_a_window_keeps_the_order_and_tells_each_outcome(self):
         self.dev('--', BANK)
         count = 20_000
