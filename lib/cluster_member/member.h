@@ -80,8 +80,9 @@ class Member final : private ConsensusHandler, private StateOutput, private Oper
     /// has_driver_worked: a driver in this thread has just done work. Periodic work then prefers a later
     /// poll.
     int poll(Instant now, bool has_driver_worked = false);
-    /// For an owner that sleeps. The last poll before a sleep must follow look_at_everything() and find no
-    /// work. The member then needs no poll before next_due(), unless its client or its storage has news.
+    /// For an owner that sleeps. The last poll before a sleep must follow look_at_everything() or
+    /// prepare_sleep(), and find no work. The member then needs no poll before next_due(), unless its client
+    /// or its storage has news.
     void look_at_everything() {
         chores_.hurry(now_);
         may_sleep_ = true;
@@ -89,8 +90,13 @@ class Member final : private ConsensusHandler, private StateOutput, private Oper
     [[nodiscard]] Instant next_due() const;
     /// The messages that have ended the sleep go before the chores.
     void on_woken(Instant now) { chores_.on_woken(now); }
-    /// Whether it may sleep without look_at_everything(), if next_due() has not come.
-    [[nodiscard]] bool may_skip_chores() const { return chores_.may_rest() && !is_slicing_ && is_steady(); }
+    /// Does what look_at_everything() does, unless the chores may rest. next_due() must not have come.
+    void prepare_sleep() {
+        may_sleep_ = true;
+        if (!chores_.may_rest() || is_slicing_ || !is_steady()) {
+            look_at_everything();
+        }
+    }
     /// Ends in order: the leadership goes to another member, if one can have it, and the log to the disk. Go
     /// on polling until is_closed.
     void close() { transfer_.begin_leaving(now_); }
