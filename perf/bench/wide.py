@@ -221,14 +221,14 @@ class Matrix:
             def replay(topic: str) -> Side:
                 return site.command(lambda count: [self._tool, 'sub', '--topic', topic, '--from', 'beginning',
                                                    '--count', str(10 * count)])
-            self._fill(site, CPP, ('write', 'one'), shape, 10 * runs)
             for more, count in ((runs, runs), (9 * runs, 10 * runs)):
                 self._fill(site, CPP, ('runs', 'many'), shape, more)
                 subprocess.run(['cp', '-r', '--sparse=always', 'archive', str(count)], cwd=site.folder, check=True)
+            self._fill(site, CPP, ('write', 'one'), shape, 10 * runs)
             yield from self._commands(feature, 'reading', {TOOL: replay('many'), 'one long run': replay('one')}, runs, 1)
             yield from self._commands(feature, 'verifying', {
                 TOOL: site.command(lambda count: [self._tool, 'archive', 'verify', '--archive-dir', str(count)], is_bare=True),
-                'a checksum of the used pages': site.command(lambda count: ['sh', '-c', f'head -c 8k {count}/* | cksum'], is_bare=True)}, runs, 1)
+                'a checksum of 8 KiB of each file': site.command(lambda count: ['sh', '-c', f'head -c 8k {count}/* | cksum'], is_bare=True)}, runs, 1)
 
     def _configuration(self, feature: str) -> Iterator[Cell]:
         with self._site() as site:

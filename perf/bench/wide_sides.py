@@ -23,7 +23,7 @@ PATIENCE_S = 120
 class Cost:
     processor_s: float
     clock_s: float
-    memory_kb: int  # the most that the program has had, without shared memory where that can be told apart
+    memory_kb: int  # a job's private memory afterwards, or a command's peak, which is at least this script's
 
 
 Side = Callable[[int], Cost]  # It takes the size of the job, which usually is a number of rounds.
@@ -91,8 +91,8 @@ class Site:
         def run(rounds: int) -> Cost:
             command, counted = words(rounds), [] if is_bare else self._daemons
             with contextlib.ExitStack() as stack:
-                file = stack.enter_context(tempfile.TemporaryFile(dir=self.memory, buffering=0))
-                file.write(round_input * rounds)
+                file = stack.enter_context(tempfile.TemporaryFile(dir=self.memory))
+                file.writelines([round_input] * rounds)
                 file.seek(0)
                 before, begin = _processor_s(counted), time.perf_counter()
                 process = self._start(command, stack, file.fileno(), subprocess.DEVNULL)

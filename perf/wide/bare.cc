@@ -1,6 +1,6 @@
 // The floors of the matrix: programs without Fulmar that do its jobs. jobs.h has the command line.
 //   memory -     copies messages into 64 MiB, and reads their lengths
-//   tcp -        writes them to a buffered socket on loopback, and reads them
+//   tcp -        writes a step's bytes to a socket on loopback at once, and reads them
 //   udp -        the same with a datagram for each
 //   write FILE   appends them to a buffered file, and syncs where the job flushes
 //   read FILE    reads that file

@@ -115,15 +115,19 @@ def framed(messages: list[bytes]) -> bytes:
 
 
 def bare_stream() -> Run:
-    """A buffered socket on loopback, or datagrams. A step fits the socket's buffers."""
+    """Datagrams, or a buffered socket: TCP or a local one. A step fits the socket's buffers."""
     if TARGET == 'udp':
         own = socket.socket(type=socket.SOCK_DGRAM)
         own.bind(('127.0.0.1', 0))
         own.connect(own.getsockname())
         return lambda rounds: sum(len(own.recv(len(message))) for message in each(rounds) if own.send(message))
-    server = socket.create_server(('127.0.0.1', 0))
-    out, file = socket.create_connection(server.getsockname()), server.accept()[0].makefile('rb')
-    out.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+    if TARGET == 'tcp':
+        server = socket.create_server(('127.0.0.1', 0))
+        out, end = socket.create_connection(server.getsockname()), server.accept()[0]
+        out.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+    else:
+        out, end = socket.socketpair()
+    file = end.makefile('rb')
     steps = [MESSAGES] if IS_BULK else [[message] for message in MESSAGES]
     return lambda rounds: sum(len(get(file)) for _ in range(rounds) for step in steps if out.send(framed(step)) for _ in step)
 
