@@ -131,7 +131,7 @@ def parse() -> argparse.Namespace:
     arguments.add_argument('--seconds', type=float, help='of one run; default: 3, or 1 with --quick')
     arguments.add_argument('--only', action='append', default=[], type=pattern, metavar='REGEX',
                            help='rows whose "subject: name" contains this; give it several times for more rows')
-    arguments.add_argument('--seed', type=int, default=random.randrange(10**6), help="of the matrix's lengths; default: a new one")
+    arguments.add_argument('--seed', type=int, default=random.randrange(10**6), help="of the matrix; default: a new one")
     arguments.add_argument('--list', action='store_true', help='name the rows, and measure nothing')
     arguments.add_argument('--out', type=pathlib.Path, default=pathlib.Path('bench'), metavar='DIR', help='default: bench')
     arguments.add_argument('--publish', action='store_true', help='also rewrite the measured rows in perf/README.md')

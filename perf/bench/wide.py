@@ -62,7 +62,8 @@ class Shape:
 def cells_of(feature: str, shape: str, timings: Mapping[str, Timing], units: int, floor: str = BARE) -> Iterator[Cell]:
     """C++ is the floor of the other interfaces, but Python has its own if it was timed."""
     for interface in (each for each in INTERFACES if each in timings):
-        names = [each for each in (BARE_PYTHON if interface == PYTHON else '', CPP, floor) if each in timings and each != interface]
+        floors = BARE_PYTHON if interface == PYTHON else '', CPP, floor
+        names = [each for each in floors if each in timings and each != interface]
         if not names:
             continue
         name, ours, other = names[0], timings[interface], timings[names[0]]
@@ -130,7 +131,8 @@ class Matrix:
                     sides[name] = side, size_for(side, self._seconds / 10, shape.rounds_max)
             if tool:
                 sides[TOOL] = tool, size_for(tool, self._seconds / 5, shape.rounds_max)
-            return take_turns(sides, self._runs)
+            timings = take_turns(sides, self._runs)
+        return timings
 
     def _fill(self, site: Site, program: str, job: Sequence[str], shape: Shape, rounds: int) -> None:
         with contextlib.ExitStack() as stack:
@@ -193,11 +195,11 @@ class Matrix:
             self._fill(site, CPP, ('request', INGRESS), shape, 500)
 
             def export(*more: str) -> Side:
-                return site.command(lambda last: [self._tool, 'sequencer', 'log', '--member-dir', 'member0', '--to', str(last), *more],
-                                    is_bare=True)
-            for form, flags in (('text', []), ('JSON', ['--json'])):
+                words = [self._tool, 'sequencer', 'log', '--member-dir', 'member0', *more]
+                return site.command(lambda last: [*words, '--to', str(last)], is_bare=True)
+            for form, side in (('text', export()), ('JSON', export('--json'))):
                 yield from self._commands(feature, f'mixed, as {form}',
-                                          {TOOL: export(*flags), 'its scan without output': export('--cause', '1')}, 15_000, 1)
+                                          {TOOL: side, 'its scan without output': export('--cause', '1')}, 15_000, 1)
 
     def _decode(self, feature: str) -> Iterator[Cell]:
         for shape in self._shapes(modes=[True]) if PYTHON in self._programs() else ():
@@ -228,7 +230,8 @@ class Matrix:
             yield from self._commands(feature, 'reading', {TOOL: replay('many'), 'one long run': replay('one')}, runs, 1)
             yield from self._commands(feature, 'verifying', {
                 TOOL: site.command(lambda count: [self._tool, 'archive', 'verify', '--archive-dir', str(count)], is_bare=True),
-                'a checksum of 8 KiB of each file': site.command(lambda count: ['sh', '-c', f'head -c 8k {count}/* | cksum'], is_bare=True)}, runs, 1)
+                'cksum of 8 KiB of each file':
+                    site.command(lambda count: ['sh', '-c', f'head -c 8k {count}/* | cksum'], is_bare=True)}, runs, 1)
 
     def _configuration(self, feature: str) -> Iterator[Cell]:
         with self._site() as site:

@@ -7,7 +7,6 @@ import os
 import pathlib
 import re
 import select
-import shutil
 import statistics
 import subprocess
 import tempfile
@@ -39,9 +38,8 @@ class Site:
 
     def __init__(self, stack: contextlib.ExitStack, parent: pathlib.Path) -> None:
         self._stack = stack
-        self.folder, self.memory = (pathlib.Path(tempfile.mkdtemp(prefix='fulmar-wide-', dir=each)) for each in (parent, '/dev/shm'))
-        for each in (self.folder, self.memory):
-            stack.callback(shutil.rmtree, each)
+        self.folder, self.memory = (pathlib.Path(stack.enter_context(tempfile.TemporaryDirectory(dir=each)))
+                                    for each in (str(parent), '/dev/shm'))
         self._env = {name: value for name, value in os.environ.items() if not name.startswith(('FULMAR_', 'AERON_'))}
         self._env['FULMAR_DIR'] = str(self.memory / 'driver')
         self._errors = self.folder / 'errors'
@@ -138,4 +136,4 @@ def take_turns(sides: Mapping[str, tuple[Side, int]], runs: int) -> dict[str, Ti
             small, large = side(size), side(10 * size)
             found[name].append((large.processor_s / size / 10, large.clock_s / size / 10,
                                 large.processor_s / small.processor_s, large.memory_kb / small.memory_kb))
-    return {name: Timing(*map(statistics.median, zip(*turns))) for name, turns in found.items()}
+    return {name: Timing(*(float(statistics.median(each)) for each in zip(*turns))) for name, turns in found.items()}

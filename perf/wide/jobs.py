@@ -9,7 +9,7 @@ import selectors
 import socket
 import sys
 from collections.abc import Callable, Iterator
-from typing import BinaryIO
+from typing import Any, BinaryIO
 
 import fulmar
 
@@ -17,9 +17,10 @@ JOB, TARGET, MODE, *LENGTHS = sys.argv[1:]
 MESSAGES = [b'x' * int(length) for length in LENGTHS]
 LENGTH = sum(map(len, MESSAGES))
 IS_BULK = MODE == 'bulk'
-ORDER = {'clOrdId': 8, 'transactTime': 1_800_000_000_000_000_000, 'price': {'mantissa': 1015000}, 'quantity': 100, 'account': 7,
-         'symbol': 'ACME', 'side': 'Buy', 'orderType': 'Limit', 'flags': ['PostOnly'],
-         'legs': [{'legSymbol': 'ACME', 'legSide': 'Buy', 'legRatio': 1}] * 2}
+ORDER: dict[str, Any] = {
+    'clOrdId': 8, 'transactTime': 1_800_000_000_000_000_000, 'price': {'mantissa': 1015000}, 'quantity': 100, 'account': 7,
+    'symbol': 'ACME', 'side': 'Buy', 'orderType': 'Limit', 'flags': ['PostOnly'],
+    'legs': [{'legSymbol': 'ACME', 'legSide': 'Buy', 'legRatio': 1}] * 2}
 
 Run = Callable[[int], int]  # from rounds to bytes
 

@@ -19,7 +19,7 @@ if wide_rustc.found() and get_option('b_sanitize') == 'none'
     wide_crate = custom_target('libfulmar.rlib', input: '../../drivers/bindings/rust/src/lib.rs', output: 'libfulmar.rlib',
         depfile: 'libfulmar.d', depends: fulmar_c_lib, build_by_default: false,
         command: [wide_rust, '--crate-name=fulmar', '--crate-type=rlib', '-lfulmar_c', '--emit=link,dep-info=@DEPFILE@'])
-    wide_programs += custom_target('jobs_rust', input: 'jobs.rs', output: 'jobs_rust', depends: wide_crate, build_by_default: false,
+    wide_programs += custom_target('jobs_rust', input: 'rust/src/main.rs', output: 'jobs_rust', depends: wide_crate, build_by_default: false,
         command: [wide_rust, '--extern', 'fulmar=' + wide_crate.full_path(), '-Clink-arg=-Wl,-rpath,' + wide_library_dir])
     wide_commands += {'rust': [wide_programs[-1].full_path()]}
 endif
