@@ -36,7 +36,7 @@ struct Job {
     void serve(const auto& run) {
         for (std::size_t rounds = 0; std::cin >> rounds; bytes = 0) {
             run(rounds);
-            std::cout << bytes << std::endl;
+            std::cout << bytes << '\n' << std::flush;
         }
     }
 

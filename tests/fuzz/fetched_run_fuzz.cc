@@ -7,6 +7,7 @@
 
 namespace fetched_run_fuzz {
 
+// NOLINTNEXTLINE(bugprone-throwing-static-initialization): a failed registration may end the program
 FUZZ_TARGET(fetched_run)(const std::uint8_t* data, std::size_t size) {
     using namespace fulmar;
     constexpr std::int64_t kEnd = 4096;

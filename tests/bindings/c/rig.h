@@ -1,6 +1,7 @@
 /// What the tests of the C library share. c.py starts the members, and names them in the environment.
 #pragma once
 
+#include <cstdint>
 #include <cstdlib>
 #include <cstring>
 #include <string>
